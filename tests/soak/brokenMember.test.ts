@@ -7,7 +7,8 @@ import { untilWell } from "../e2e/harness/faults.ts";
 import { Lab } from "../e2e/harness/lab.ts";
 
 // A change or a colleague breaks one member, and the manual's steps repair it. tests/python/test_rollback.py rolls back
-// every kind of change against the fake cluster. The two here depend most on how real etcd behaves.
+// every kind of change against the fake cluster. The one here, and the downgrade in the suite `downgrade`, depend most
+// on how real etcd behaves.
 
 const HOSTS = controllers(3);
 const VICTIM = "controller-1";
@@ -53,16 +54,6 @@ test("a step of a CA rotation that keeps the member from starting is rolled back
   lab.putSettings(before);
   await lab.mustUp();
   await repairStart(lab, VICTIM);
-  await backups.retryFailed(HOSTS);
-  await cluster.expectAsDeclared();
-}, 1_200_000);
-
-test("a downgrade that keeps the member from starting is rolled back", async () => {
-  await breakStart(lab, VICTIM, "readlink /usr/local/bin/etcd | grep -q v3.5");
-  expect(await lab.upRefused({ etcdVersion: "3.5.37" })).toContain("SELF_UNHEALTHY");
-  await lab.mustUp({ etcdVersion: "3.6.18" });
-  await repairStart(lab, VICTIM);
-  expect(await cluster.versions(HOSTS)).toEqual(HOSTS.map(() => "3.6.18"));
   await backups.retryFailed(HOSTS);
   await cluster.expectAsDeclared();
 }, 1_200_000);

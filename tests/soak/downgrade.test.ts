@@ -51,7 +51,7 @@ test("the guard allows a downgrade by one minor version", async () => {
 
 describe("a downgrade that fails at the second member", () => {
   test("stops there, while the other members keep serving", async () => {
-    await breakStart(lab, "controller-1");
+    await breakStart(lab, "controller-1", "readlink /usr/local/bin/etcd | grep -q v3.5");
     const output = await lab.upRefused({ etcdVersion: "3.5.37" });
     expect(output).toContain("enabling the downgrade to 3.5");
     expect(output).toContain("the member is not healthy; the rollout stopped here");
@@ -60,12 +60,11 @@ describe("a downgrade that fails at the second member", () => {
     // The members are not all downgraded at once: the remaining one waits for the unhealthy one.
     expect(await lab.upRefused()).toContain("ERROR");
     expect(await cluster.versions(["controller-0", "controller-2"])).toEqual(["3.5.37", "3.6.18"]);
-    await repairStart(lab, "controller-1");
-    await lab.onHost("controller-1", "systemctl", "restart", "etcd");
   });
 
-  test("is cancelled by setting the newer version again", async () => {
+  test("is cancelled by setting the newer version again, without repairing that member first", async () => {
     await lab.mustUp({ etcdVersion: "3.6.18" });
+    await repairStart(lab, "controller-1");
     expect(await cluster.versions(HOSTS)).toEqual(all("3.6.18"));
     // The first member cancels the downgrade, unless a leader on 3.5 has already ended it.
     const { stdout } = await lab.must("etcdctl", "endpoint", "status", "--cluster", "-w", "json");

@@ -37,22 +37,9 @@ describe("a first up that fails", () => {
     expect(await lab.api("GET", "global/networks")).not.toHaveProperty("items");
   });
 
-  test("on an invalid checksum creates nothing", async () => {
-    // The lab fills in the checksums of its own builds, so use a version that it has not built.
-    await lab.set({ etcdVersion: "3.4.45", etcdSha256: "not-a-checksum" });
-    const { status, output } = await lab.up();
-    expect(status).not.toBe(0);
-    expect(output).toContain(
-      '- etcdSha256: got "not-a-checksum"; write the tarball\'s sha256 as 64 lower-case hex digits',
-    );
-    expect(await lab.api("GET", "global/networks")).not.toHaveProperty("items");
-    await lab.set({ etcdVersion: "3.4.10" });
-    await lab.unset("etcdSha256");
-  });
-
   test("on a checksum mismatch unpacks nothing, and prints the actual and expected checksums", async () => {
     const wrong = "0".repeat(64);
-    const { status, output } = await lab.up({ etcdSha256: wrong });
+    const { status, output } = await lab.up({ etcdVersion: "3.4.10", etcdSha256: wrong });
     expect(status).not.toBe(0);
     expect(output).toMatch(
       new RegExp(

@@ -1,9 +1,10 @@
+import { NEW_IMAGE } from "../../cli/init/goal/goal.ts";
 import { Backups } from "../e2e/harness/backups.ts";
 import { Cluster, controllers, zoneOf } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
 import { Lab } from "../e2e/harness/lab.ts";
 import { bootAsProduction, prepareLikeInit } from "../e2e/harness/production.ts";
 import { commentOnChange, commentOnPreview } from "../e2e/harness/pullRequest.ts";
-import { PREVIOUS_MINOR, RECOMMENDED } from "../e2e/harness/recommended.ts";
 import { mustType } from "../e2e/harness/typePage.ts";
 import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched.ts";
 import type { Workload } from "../e2e/harness/workload.ts";
@@ -18,6 +19,7 @@ type Change = Record<string, string>;
 const HOSTS = controllers(3);
 const UNPROTECT_VM = manualBlock("unprotect-vm");
 const UNPROTECT_STATE = manualBlock("unprotect-state");
+const OWN_IMAGE = "projects/etcd-lab/global/images/own";
 const APPLY = manualBlock("apply-unprotected");
 
 const lab = new Lab();
@@ -86,14 +88,18 @@ test("another machine type, with the VMs' own image pinned, restarts the VMs and
 
 test("larger boot disks are refused, and succeed in the three runs that the refusal names", async () => {
   await expectRefused({ bootDiskSizeGb: "30" }, `bootDiskSizeGb: got 30, which replaces ${HOSTS.join(", ")}`);
-  await deployInThreeRuns({ bootDiskSizeGb: "30" });
+  // The same replacement moves the VMs to an image that a later test deletes.
+  await lab.api("POST", "global/images", { name: "own", sourceImage: NEW_IMAGE });
+  await deployInThreeRuns({ bootDiskSizeGb: "30", image: OWN_IMAGE });
   expect(await fieldOf("disks", "sizeGb")).toEqual(["30", "30", "30"]);
   expect(await fieldOf("instances", "deletionProtection")).toEqual([true, true, true]);
 });
 
-test("the cluster grows to five members", async () => {
+test("the cluster grows to five members, all on Debian 13", async () => {
   await deploy({ controllerCount: "5" });
   await cluster.expectMembers(5);
+  for (const host of controllers(5))
+    expect(await lab.onHost(host, "sh", "-c", ". /etc/os-release && echo $VERSION_ID")).toBe("13");
 });
 
 test("shrinking is refused, and succeeds in the three runs that the refusal names", async () => {
@@ -132,12 +138,11 @@ test("reboot restarts every controller that needs it", async () => {
   await verify();
 });
 
-test.each([
-  [PREVIOUS_MINOR, secondLook("downgrades etcd")],
-  [RECOMMENDED, "✅ **Safe"],
-])("the cluster moves to etcd %s", async (etcdVersion, firstLine) => {
-  await deploy({ etcdVersion }, firstLine);
-  expect(await cluster.versions(HOSTS)).toEqual(HOSTS.map(() => etcdVersion));
+test("a member recovers from a power loss", async () => {
+  await lab.must("power-off", "controller-1");
+  await lab.must("reset", "controller-1");
+  await untilWell(lab, "controller-1");
+  await cluster.expectMembers(3);
 });
 
 describe("with one VM lost, and the protection removed by hand", () => {
@@ -167,10 +172,7 @@ describe("with one VM lost, and the protection removed by hand", () => {
 });
 
 test("once the image is gone, a preview with --replace fails, and no VM is deleted", async () => {
-  const sourceImage = "projects/debian-cloud/global/images/family/debian-13";
-  await lab.api("POST", "global/images", { name: "own", sourceImage });
   await deploy({ deletionProtection: "false" }, secondLook("turns off deletion protection"));
-  await deploy({ image: "projects/etcd-lab/global/images/own" });
   await lab.api("DELETE", "global/images/own");
   const ids = await fieldOf("instances", "id");
   const replace = ["--replace", "**:Instance::controller-*"];

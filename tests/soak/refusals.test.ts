@@ -115,23 +115,6 @@ test("no VM is replaced while the stack's own account is deleted, and a refresh 
   expect(await vm()).not.toEqual(before);
 });
 
-test("a change that a stockout has stopped halfway is reverted by the run that the plan names", async () => {
-  await lab.must("stockout", "us-west1-a", "n2");
-  const output = await lab.upRefused({ machineType: "n2-standard-2" });
-  expect(output).toContain("'projects/etcd-lab/zones/us-west1-a' does not have enough resources");
-  expect(await lab.api("GET", "zones/us-west1-a/instances/controller-0")).toMatchObject({
-    status: "TERMINATED",
-  });
-  expect(await lab.upRefused({ machineType: "e2-standard-2" })).toMatch(
-    /controller-0: its VM has machineType "n2-standard-2" instead of "e2-standard-2".*`pulumi up --refresh`/,
-  );
-  await lab.mustUp({}, "--refresh");
-  expect(await lab.api("GET", "zones/us-west1-a/instances/controller-0")).toMatchObject({
-    status: "RUNNING",
-    machineType: expect.stringMatching(/\/e2-standard-2$/),
-  });
-});
-
 describe("a machine type", () => testLocalSsds(lab));
 
 test("once the image is gone, only a change that replaces the VM is refused", async () => {

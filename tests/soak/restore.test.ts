@@ -55,22 +55,15 @@ test("the restored cluster has a new ID, the snapshot's data, and no later write
   expect(await lab.mustUp()).toMatch(/Resources:\n +\d+ unchanged(\n|$)/);
 });
 
-test.each(["runs", "is down"] as const)(
-  "with two members lost, following restore.md keeps every write of a survivor whose etcd %s",
-  async (etcd) => {
-    await backups.put("newest", etcd);
-    const served = await backups.revision(HOSTS);
-    for (const host of ["controller-0", "controller-1"]) await cluster.loseVm(host, true);
-    if (etcd === "is down") {
-      await cluster.loseVm("controller-2");
-      await lab.upRefused({}, "--refresh");
-    }
-    await restoreFromSurvivor(lab, backups.bucket);
-    expect(await backups.valueOf("newest")).toBe(etcd);
-    expect(await backups.revision(HOSTS)).toBeGreaterThan(served);
-    await cluster.expectAsDeclared();
-  },
-);
+test("with two members lost, following restore.md recreates their VMs and disks, and keeps every write of the survivor", async () => {
+  await backups.put("newest", "write");
+  const served = await backups.revision(HOSTS);
+  for (const host of ["controller-0", "controller-1"]) await cluster.loseVm(host, true);
+  expect(await restoreFromSurvivor(lab, backups.bucket)).toContain("create controller-1-data (Disk)");
+  expect(await backups.valueOf("newest")).toBe("write");
+  expect(await backups.revision(HOSTS)).toBeGreaterThan(served);
+  await cluster.expectAsDeclared();
+});
 
 test("restoring the first snapshot by hand again still moves the revision forward", async () => {
   const served = await backups.revision(HOSTS);

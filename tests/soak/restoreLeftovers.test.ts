@@ -41,12 +41,6 @@ async function backUpAndWrite(): Promise<string> {
   return address;
 }
 
-async function loseVm(host: string, withData: boolean): Promise<void> {
-  const zone = `us-west1-${"abc"[HOSTS.indexOf(host)]}`;
-  await lab.api("POST", `zones/${zone}/instances/${host}/setDeletionProtection?deletionProtection=false`);
-  await cluster.loseVm(host, withData);
-}
-
 describe("the manual's steps", () => {
   const status = manualBlock("status");
   const recreate = manualBlock("recreate-vms");
@@ -85,14 +79,15 @@ describe("the manual's steps", () => {
     lab.allowsOverlappingStops("a restore stops the survivor");
     await backUpAndWrite();
     // The read makes every member apply the write.
-    await backups.revision(HOSTS);
-    for (const host of HOSTS) await loseVm(host, host !== "controller-2");
+    const served = await backups.revision(HOSTS);
+    for (const host of HOSTS) await cluster.loseVm(host, host !== "controller-2");
     expect(await type(restoreLatest, false)).toMatch(/VM of controller-2 is gone.*--ignore-survivors/s);
 
     expect(await type(status, false)).toMatch(/^controller-2 .* VM gone .*^Next: pulumi up --refresh/ms);
     expect(await type(recreate, false)).toContain("NO_QUORUM");
     expect(await type(status, false)).toMatch(/^Next: .* restore controller-2$/m);
     await type(restoreSurvivor, true);
+    expect(await backups.revision(HOSTS)).toBeGreaterThan(served);
     expect(await backups.valueOf("key")).toBe("after the backup");
   });
 });
@@ -145,7 +140,7 @@ test.each([
         /controller-2 did not answer.*delete the VM.*continue the restore/,
       );
 
-    await loseVm("controller-2", withData);
+    await cluster.loseVm("controller-2", withData);
     if (withData)
       expect(await tool(1, "restore", "--continue", "--yes")).toContain("not every controller has the data");
     expect(await tool(0, "restore", "--continue", "--yes")).toContain(`Restored ${address}`);
@@ -163,7 +158,7 @@ describe("a forgotten restoreFrom is refused after the loss of every VM", () => 
     backups.grant("objectCreator", "objectViewer");
     address = await backUpAndWrite();
     await lab.set({ restoreFrom: address });
-    for (const host of HOSTS) await loseVm(host, false);
+    for (const host of HOSTS) await cluster.loseVm(host, false);
     const refusal = await lab.upRefused({}, "--refresh");
     process.stderr.write(refusal.slice(refusal.indexOf("Diagnostics:")));
     expect(refusal).toMatch(/no consent.*To keep the data.*--abort.*To restore this backup/s);
@@ -189,7 +184,7 @@ test("a restore by `pulumi up` can be retried after it has recreated a VM on a d
   backups.grant("objectCreator");
   const restoreFrom = await backUpAndWrite();
   await backups.turnOff(HOSTS);
-  await loseVm("controller-2", false);
+  await cluster.loseVm("controller-2", false);
   expect(await lab.upRefused({ restoreFrom }, "--refresh")).toContain("STORAGE_REFUSED");
   backups.grant("objectCreator", "objectViewer");
   await lab.mustUp({}, "--refresh");

@@ -68,14 +68,6 @@ test("after every disk is lost, the backup that is still set is restored again o
   expect(await backups.revision(HOSTS)).toBeGreaterThan(revision);
 });
 
-test("the command recreates lost VMs and disks without --allow-deletions, and lists them", async () => {
-  lab.allowsOverlappingStops("a restore stops the survivor");
-  for (const host of HOSTS.slice(1)) await cluster.loseVm(host, true);
-  const { output } = await lab.must("tool", "restore", "controller-0", "--yes");
-  expect(output).toContain("create controller-2-data (Disk)");
-  expect(await backups.valueOf("key")).toBe("in the backup");
-});
-
 describe("after a destroy that could not delete the network", () => {
   beforeAll(() =>
     lab.api("POST", "global/firewalls", {

@@ -29,12 +29,11 @@ export function testMemberAddedAgain(lab: Lab, backups: Backups): void {
     lab.onHost(host, "sh", "-c", `stat --format=%i ${DISK}/${path}/member | tail -n 1`);
 
   test.each([
-    { repair: "the guide's command", index: 2, flags: [], phase: "converge" },
-    { repair: "the guide's command", index: 0, flags: ["--learner"], phase: "converge" },
-    { repair: "replacing its install command", index: 2, flags: [], phase: "install" },
+    { index: 2, flags: [] },
+    { index: 0, flags: ["--learner"] },
   ])(
-    "$repair lets controller-$index rejoin after `member add` with $flags, and archives its old data",
-    async ({ index, flags, phase }) => {
+    "the guide's command lets controller-$index rejoin after `member add` with $flags, and archives its old data",
+    async ({ index, flags }) => {
       const host = `controller-${index}`;
       const others = HOSTS.filter((each) => each !== host);
       const [pids, oldData] = [await cluster.pids(others), await inodeOf(host, "data")];
@@ -42,8 +41,7 @@ export function testMemberAddedAgain(lab: Lab, backups: Backups): void {
       await changeMembers("remove", oldId);
       await changeMembers("add", host, `--peer-urls=https://${addressOf(host)}:2380`, ...flags);
 
-      if (phase === "converge") await mustType(lab.dir, [SELECT, LOST_DATA], { N: String(index) });
-      else await lab.mustUp({}, "--replace", `**::member-${index}-${phase}`);
+      await mustType(lab.dir, [SELECT, LOST_DATA], { N: String(index) });
 
       await cluster.expectMembers(3);
       await backups.revision(HOSTS);

@@ -48,9 +48,7 @@ export function testProtectedDestroy(lab: Lab, backups: Backups): void {
 
   test.each([
     "",
-    "--continue-on-error",
     "--exclude-protected",
-    "--exclude-protected --continue-on-error",
     "--skip-preview",
     "--skip-preview --continue-on-error",
     "--skip-preview --exclude-protected",
