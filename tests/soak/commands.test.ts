@@ -1,9 +1,11 @@
-import { readFileSync, renameSync } from "node:fs";
+import { renameSync } from "node:fs";
 import { join } from "node:path";
 import { Backups } from "../e2e/harness/backups.ts";
 import { Cluster, controllers, SEED_IDS } from "../e2e/harness/cluster.ts";
+import { untilWell } from "../e2e/harness/faults.ts";
 import { Lab } from "../e2e/harness/lab.ts";
 import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { savedDataCases } from "./cases/savedData.ts";
 
 // Tests the status, backup, defrag and restore commands on one cluster.
 
@@ -11,8 +13,6 @@ const HOSTS = controllers(3);
 const lab = new Lab();
 const cluster = new Cluster(lab);
 const backups = new Backups(lab);
-const file = join(lab.dir, "snapshot.db");
-let address: string;
 
 /** Also prints the output, so that it can be read as an operator would see it. */
 async function tool(exitCode: number, ...args: string[]): Promise<string> {
@@ -31,25 +31,22 @@ async function status(exitCode: number, firstLine: string, lastLine: RegExp): Pr
   return screen;
 }
 
-async function expectRestored(value: string, servedBefore: number): Promise<void> {
-  expect(await backups.valueOf("key")).toBe(value);
-  expect(await backups.revision(HOSTS)).toBeGreaterThan(servedBefore);
-  expect(readFileSync(join(lab.dir, `${backups.bucket}.roles`), "utf8")).not.toContain("objectViewer");
-}
-
 beforeAll(async () => {
   await backups.boot();
-  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: RECOMMENDED, quotaBackendBytes: "67108864" });
+  await lab.mustUp({ backupBucket: backups.bucket, etcdVersion: RECOMMENDED });
 });
 afterAll(() => lab.down());
 
 test("status and backup work on a healthy cluster", async () => {
-  await backups.put("key", "in the file");
-  await tool(0, "backup", "--output", file);
   await backups.put("key", "in the backup");
-  address = /^Saved (\S+)$/m.exec(await tool(0, "backup"))?.[1] ?? "no address";
+  await tool(0, "backup", "--output", join(lab.dir, "snapshot.db"));
+  const address = /^Saved (\S+)$/m.exec(await tool(0, "backup"))?.[1] ?? "no address";
   expect(await tool(0, "backup", "list")).toContain(address);
-  const screen = await status(0, "The cluster accepts writes. 3 of 3 members are healthy.", /^Nothing needs/);
+  const screen = await status(
+    0,
+    "The cluster accepts writes. 3 of 3 members are healthy.",
+    /^Nothing that was checked needs attention/,
+  );
   expect(screen.match(/^controller-\d +[\da-f]{12,} +healthy +\w+ +\d+ .* ~?[\d.]+ ms$/gm)).toHaveLength(3);
   expect(screen).toMatch(/^Stop lock: +free\nNewest backup: .*, in gs:\/\/etcd-backups$/m);
   expect(await tool(0, "status", "--wide")).toContain("us-west1-a");
@@ -77,23 +74,14 @@ test("with a member down, status names it and defrag stops no other member", asy
   expect(await tool(1, "defrag", "--yes")).toContain("controller-1 is not healthy");
   expect(lab.membersTakenDown()).toEqual([]);
   await lab.onHost("controller-1", "systemctl", "start", "etcd");
-});
-
-test("defrag restarts the leader last, and clears NOSPACE", async () => {
-  await cluster.fillDatabase("same-key");
-  await status(1, "The cluster does NOT accept writes: its database is full.", /^Next: .* defrag /);
-  const leader = await cluster.leader(HOSTS);
-  await tool(0, "defrag", "--yes");
-  expect(lab.membersTakenDown().toSorted()).toEqual(HOSTS);
-  expect(lab.membersTakenDown().at(-1)).toBe(leader);
-  await backups.put("key", "after the backup");
+  await untilWell(lab, "controller-1");
 });
 
 test("after a failed up, verify suggests a plain up", async () => {
   const movePeer = (host: string) =>
     lab.must("etcdctl", "member", "update", SEED_IDS[0] ?? "", `--peer-urls=https://${host}:2380`);
   await movePeer("controller-0");
-  await lab.upRefused({ quotaBackendBytes: "134217728" }).finally(() => movePeer("10.240.0.10"));
+  await lab.upRefused({ quotaBackendBytes: "4294967296" }).finally(() => movePeer("10.240.0.10"));
   const report = await tool(1, "verify");
   expect(report).toMatch(/^brought up +DRIFT/m);
   expect(report).toMatch(/fix: +First find out .* run `pulumi up` from that run's commit/);
@@ -106,49 +94,15 @@ test("two defrag runs wait for each other, and for the up that finishes that cha
   await cluster.expectAsDeclared();
 }, 1_200_000);
 
-test("a survivor's data is preferred to the latest backup", async () => {
-  lab.allowsOverlappingStops("a restore stops the survivor");
-  await backups.put("key", "on the survivor");
-  const served = await backups.revision(HOSTS);
-  for (const host of ["controller-0", "controller-1"]) await cluster.loseVm(host, true);
-  const screen = await status(
-    1,
-    "The cluster does NOT accept writes: it has no quorum.",
-    /^Next: .* restore controller-2$/,
-  );
-  expect(screen.match(/^controller-[01] +[\da-f]{12,} +disk gone /gm)).toHaveLength(2);
-  expect(await tool(1, "restore", "latest", "--yes")).toContain("restore controller-2");
-  await tool(0, "restore", "controller-2", "--yes");
-  await expectRestored("on the survivor", served);
-});
+// The suite `newAccount` repeats these cases on etcd 3.4.
+describe("without a quorum,", () => savedDataCases(lab, backups));
 
-test("a restore that was killed is finished by the same command, and is not repeated", async () => {
+test("a survivor that has restarted without a quorum can be the source of a restore", async () => {
   lab.allowsOverlappingStops("a restore stops every member");
-  const served = await backups.revision(HOSTS);
-  const running = lab.start("tool", "restore", address, "--yes", "--verbose");
-  await running.shows((output) => /-restore-\w+ created/.test(output) || undefined);
-  expect(lab.cutNow()).toBe(true);
-  await running.ended;
-  await lab.unlock();
-  await lab.recover();
-  await tool(0, "restore", address, "--yes");
-  await expectRestored("in the backup", served);
-  await backups.put("key", "after the restore");
-  expect(await tool(0, "restore", address, "--yes")).toContain("has already been restored");
-  expect(await backups.valueOf("key")).toBe("after the restore");
-});
-
-test("a snapshot file is restored, and then the latest backup", async () => {
-  lab.allowsOverlappingStops("a restore stops every member");
-  const served = await backups.revision(HOSTS);
-  await tool(0, "restore", file, "--yes");
-  await expectRestored("in the file", served);
-  await backups.put("key", "in the latest backup");
-  await tool(0, "backup");
-  await backups.put("key", "after the latest backup");
-  const servedAfterFile = await backups.revision(HOSTS);
-  await tool(0, "restore", "latest", "--yes");
-  await expectRestored("in the latest backup", servedAfterFile);
-  await backups.retryFailed(HOSTS);
-  await cluster.expectAsDeclared();
+  await backups.put("key", "only on the survivor");
+  await backups.revision(HOSTS);
+  for (const host of ["controller-1", "controller-2"]) await lab.must("wipe", host);
+  await lab.onHost("controller-0", "systemctl", "restart", "--no-block", "etcd");
+  await lab.must("tool", "restore", "controller-0", "--yes");
+  expect(await backups.valueOf("key")).toBe("only on the survivor");
 });

@@ -3,8 +3,9 @@ import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster.
 import { FAULTS, type Fault, repair, untilPeersAreReconnected } from "../e2e/harness/faults.ts";
 import { Lab } from "../e2e/harness/lab.ts";
 import { RECOMMENDED } from "../e2e/harness/recommended.ts";
-import { expectNothingLost, startClients } from "../e2e/harness/watched.ts";
+import { expectNothingLost, RATE_OF_A_MATRIX, startClients } from "../e2e/harness/watched.ts";
 import type { Workload } from "../e2e/harness/workload.ts";
+import { testComingBack } from "./cases/comesBack.ts";
 
 const HOSTS = controllers(3);
 /**
@@ -22,7 +23,7 @@ let clients: Workload;
 beforeAll(async () => {
   await lab.boot();
   await lab.mustUp({ ...CLIENTS_MAY_REACH, etcdVersion: RECOMMENDED });
-  clients = await startClients(lab);
+  clients = await startClients(lab, { rate: RATE_OF_A_MATRIX, seconds: 6000 });
 });
 afterAll(() => lab.down());
 
@@ -71,7 +72,9 @@ describe("a cluster with no change in progress", () => {
       await cluster.expectAsDeclared();
     },
   );
-
-  test("loses no acknowledged write", () =>
-    expectNothingLost(clients, "faults", { longestGapMs: "unlimited" }));
 });
+
+describe("after a long fault", () => testComingBack(lab));
+
+test("no acknowledged write is lost", () =>
+  expectNothingLost(clients, "faults", { longestGapMs: "unlimited" }));

@@ -7,10 +7,12 @@ import { RECOMMENDED } from "../e2e/harness/recommended.ts";
 import { sumOf } from "../e2e/harness/releasedProgram.ts";
 import { restoreFromSurvivor } from "../e2e/harness/restorePage.ts";
 import { manualBlock } from "../manual/blocks.ts";
+import { testOpenedRule } from "./cases/openedRule.ts";
 
-// Accidents that would cost the network or the CA, on which every member depends.
+// Accidents that would open the firewall, or cost the network or the CA, on which every member depends.
 
 const HOSTS = controllers(3);
+const CLIENTS = "192.0.2.0/24";
 const REPLACE_KEY = ["--replace", "**::etcd-pki-ca-1-key"];
 
 const lab = new Lab();
@@ -19,10 +21,12 @@ const backups = new Backups(lab);
 
 beforeAll(async () => {
   await backups.boot();
-  await lab.mustUp({ etcdVersion: RECOMMENDED, ...sumOf(RECOMMENDED) });
+  await lab.mustUp({ etcdVersion: RECOMMENDED, ...sumOf(RECOMMENDED), "apiServerSourceRanges[0]": CLIENTS });
   await backups.put("kept", "value");
 });
 afterAll(() => lab.down());
+
+describe("after the clients' port was opened to the internet,", () => testOpenedRule(lab, CLIENTS));
 
 test.each([
   ["network", "gcp:compute/network:Network", "autoCreateSubnetworks: true"],

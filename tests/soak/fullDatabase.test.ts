@@ -32,11 +32,14 @@ async function expectWrites(): Promise<void> {
   await cluster.expectAsDeclared();
 }
 
-test("the runbook's command, which `status` prints too, frees the space used by old revisions", async () => {
+test("the runbook's command, which `status` prints too, frees the space used by old revisions, and restarts the leader last", async () => {
   await cluster.fillDatabase("same-key");
   const { output } = await typeBlocks(lab.dir, [manualBlock("status")]);
   expect(output).toMatch(/its database is full.*^Next: .* defrag .*--compact/ms);
+  const leader = await cluster.leader(HOSTS);
   expect(await mustType(lab.dir, [DEFRAGMENT])).toContain("cluster accepts writes again");
+  expect(lab.membersTakenDown().toSorted()).toEqual(HOSTS);
+  expect(lab.membersTakenDown().at(-1)).toBe(leader);
   await expectWrites();
 }, 600_000);
 

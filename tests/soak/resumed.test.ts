@@ -1,10 +1,14 @@
 import { join } from "node:path";
 import { enginesOf } from "../../lab/commands/shared/engine.ts";
-import { Cluster, controllers } from "../e2e/harness/cluster.ts";
+import { breakStart, repairStart } from "../e2e/harness/brokenStart.ts";
+import { CLIENTS_MAY_REACH, Cluster, controllers } from "../e2e/harness/cluster.ts";
 import { untilWell } from "../e2e/harness/faults.ts";
 import { Lab } from "../e2e/harness/lab.ts";
+import { expectNothingLost, startClients } from "../e2e/harness/watched.ts";
+import type { Workload } from "../e2e/harness/workload.ts";
 
-// A VM is stopped only after a health check in the current run, never because of one in an earlier run.
+// Changes that are interrupted, and then resumed or reverted. A VM is stopped only after a health check in the current
+// run, never because of one in an earlier run.
 
 const HOSTS = controllers(3);
 const lab = new Lab();
@@ -12,7 +16,7 @@ const cluster = new Cluster(lab);
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp();
+  await lab.mustUp(CLIENTS_MAY_REACH);
 });
 afterAll(() => lab.down());
 
@@ -30,6 +34,41 @@ async function expectRefusedWhileOneIsDown(): Promise<void> {
   expect(after).toEqual(before);
   expect(output).toContain("https://10.240.0.12:2379 is not healthy");
 }
+
+// The outputs of the last successful `up` have no record of a change that has failed halfway.
+describe("while clients write,", () => {
+  let clients: Workload;
+
+  beforeAll(async () => {
+    clients = await startClients(lab);
+  });
+
+  test("a machine type change fails at the second VM", async () => {
+    await breakStart(lab, "controller-1");
+    const output = await lab.upRefused({ machineType: "e2-standard-4" });
+    expect(output).toContain("the member is not healthy; the rollout stopped here");
+    await repairStart(lab, "controller-1");
+    await lab.onHost("controller-1", "systemctl", "restart", "etcd");
+    await cluster.expectMembers(3);
+  });
+
+  test("reverting it changes one VM at a time, although the settings match the last successful up", async () => {
+    const output = await lab.mustUp({ machineType: "e2-standard-2" });
+    const at = (event: RegExp) => output.search(event);
+    expect(output).toContain("Command member-0-converge updated");
+    expect(at(/Instance controller-1 updating/)).toBeGreaterThan(at(/Command member-0-converge updated/));
+    expect(at(/Instance controller-0 updating/)).toBeGreaterThan(-1);
+    await cluster.expectMembers(3);
+    await cluster.expectAsDeclared();
+  });
+
+  test("no acknowledged write is lost, and the clients are served throughout", () =>
+    expectNothingLost(clients, "a reverted change", { longestGapMs: 30_000 }));
+
+  test("the next up changes nothing", async () => {
+    expect(await lab.mustUp()).toMatch(/Resources:\n +\d+ unchanged(\n|$)/);
+  });
+});
 
 test("after Ctrl-C in a VM change, a member that has failed since then goes first", async () => {
   await lab.set({ machineType: "e2-standard-4" });

@@ -1,7 +1,8 @@
-import { Cluster } from "../e2e/harness/cluster.ts";
+import { Cluster, controllers } from "../e2e/harness/cluster.ts";
 import { Lab } from "../e2e/harness/lab.ts";
 import { ownProgram } from "../e2e/harness/ownProgram.ts";
 import { sumOf } from "../e2e/harness/releasedProgram.ts";
+import { testExternalAddresses } from "./cases/externalAddresses.ts";
 
 // Pulumi's state, the program and Google Cloud disagree about the cluster. Each refusal must name a fix that works.
 
@@ -96,6 +97,20 @@ test.each<[string, (earlierState: string) => Promise<void>]>([
   await cluster.expectAsDeclared();
 });
 
+test("in a stack without outputs, disks whose VMs are gone need consent too, and keep their data without it", async () => {
+  await lab.must("etcdctl", "put", "kept", "value");
+  const state = JSON.parse((await lab.quietly("pulumi", "stack", "export")).stdout);
+  state.deployment.resources.find(({ type }: { type: string }) => type === "pulumi:pulumi:Stack").outputs =
+    {};
+  await lab.importState(JSON.stringify(state));
+  for (const host of controllers(3)) await cluster.loseVm(host);
+  expect(await lab.upRefused({ dataDiskType: "pd-balanced" }, "--refresh")).toMatch(
+    /all of the cluster's data may be deleted.*empty leftovers.*acceptDataLoss/s,
+  );
+  await lab.mustUp({ dataDiskType: "pd-ssd" }, "--refresh");
+  expect((await lab.must("etcdctl", "get", "kept", "--print-value-only")).stdout.trim()).toBe("value");
+});
+
 test("a renamed component is refused with the alias to add, and with that alias nothing restarts", async () => {
   const renamed = ownProgram(lab, "{}", "main");
   const preview = await lab.run(...PREVIEW, ...renamed);
@@ -111,6 +126,8 @@ test("a renamed component is refused with the alias to add, and with that alias 
   expect(lab.membersTakenDown()).toEqual([]);
 });
 
+describe("with external addresses", () => testExternalAddresses(lab));
+
 test("for a data disk that was grown by hand, the refusal's advice works as typed", async () => {
   await lab.api("POST", "zones/us-west1-a/disks/controller-0-etcd-data/resize", { sizeGb: 51 });
   expect(await lab.upRefused()).toContain(
@@ -120,4 +137,10 @@ test("for a data disk that was grown by hand, the refusal's advice works as type
   // Growing the file system comes afterwards, and needs a capability that some machines lack.
   expect(output).toContain("Disk controller-1-data updated");
   expect(output).not.toContain("Error 400");
+});
+
+test("destroy needs no refresh for a VM and a disk that are already gone", async () => {
+  await cluster.loseVm("controller-2", true);
+  const { output } = await lab.must("pulumi", "destroy", "--yes", "--skip-preview", "--non-interactive");
+  for (const name of ["controller-2", "controller-2-data"]) expect(output).toContain(` ${name} deleted`);
 });

@@ -1,6 +1,7 @@
 import { Cluster, controllers } from "../e2e/harness/cluster.ts";
 import { Lab } from "../e2e/harness/lab.ts";
 import { RECOMMENDED } from "../e2e/harness/recommended.ts";
+import { testEditedControllers } from "./cases/editedControllers.ts";
 
 // The lock in etcd keeps two tools from each stopping a member. The lab's watcher fails a test if they do.
 
@@ -88,3 +89,5 @@ test("two reboots at once restart each controller once", async () => {
   expect(runs.filter(({ status }) => status !== 0)).toEqual([]);
   expect(lab.membersTakenDown().sort()).toEqual(HOSTS);
 });
+
+describe("on controllers that someone has edited,", () => testEditedControllers(lab));

@@ -29,11 +29,6 @@ async function sshLogins(): Promise<string[]> {
   return Promise.all(HOSTS.map((host) => lab.onHost(host, "sh", "-c", count)));
 }
 
-test("--replace of all VMs is a rolling replacement", async () => {
-  await lab.mustUp({}, ...ALL_VMS);
-  expect(lab.membersTakenDown()).toEqual(HOSTS);
-});
-
 test("while a member is down, the preview refuses to replace another member's VM, but not its own", async () => {
   const replace = (host: string) =>
     lab.run("pulumi", "up", "--yes", "--non-interactive", "--replace", `**:Instance::${host}`);
@@ -91,6 +86,11 @@ test("an older state, from before the disks were replaced, loses no data", async
   const older = (await lab.quietly("pulumi", "stack", "export")).stdout;
   const refusal = await lab.upRefused({ dataDiskType: "pd-balanced" });
   await lab.mustUp({ acceptDataLoss: /acceptDataLoss (\w{16})/.exec(refusal)?.[1] ?? "" });
+  for (const host of HOSTS)
+    expect(await lab.api("GET", `${zoneOf(host)}/disks/${host}-etcd-data`)).toMatchObject({
+      type: expect.stringMatching(/pd-balanced$/),
+    });
+  await lab.mustUp({}, "--expect-no-changes");
   await lab.unset("acceptDataLoss");
   await lab.importState(older);
   const preview = await lab.run("pulumi", "preview", "--non-interactive");

@@ -1,14 +1,18 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { controllers } from "../e2e/harness/cluster.ts";
 import { untilWell } from "../e2e/harness/faults.ts";
 import { Lab } from "../e2e/harness/lab.ts";
+import { machineTypeTransform, ownProgram } from "../e2e/harness/ownProgram.ts";
+import { sumOf } from "../e2e/harness/releasedProgram.ts";
 
 // Tests the lab's watcher on real hosts. If it missed stops, every other test would pass without checking for overlaps.
+// The last cases also need the slow operations of Google Cloud, where a VM is RUNNING long before its member is back.
 
 const lab = new Lab();
 
 beforeAll(async () => {
   await lab.boot();
-  await lab.mustUp();
+  await lab.mustUp(sumOf("3.4.10"));
 });
 afterAll(() => lab.down());
 
@@ -40,25 +44,42 @@ test("after a crash or a reboot, a member counts as running again", async () => 
   ]);
 });
 
-test("restarts and VM changes made by the program are attributed to the product", async () => {
-  const all = ["controller-0", "controller-1", "controller-2"];
-  await lab.mustUp({ quotaBackendBytes: "4294967296" });
-  await lab.mustUp({ machineType: "e2-standard-4" });
-  expect(lab.membersTakenDown().sort()).toEqual([...all, ...all].sort());
-});
+describe("at Google's latencies,", () => {
+  beforeAll(() => lab.boot("--latency", "gce"));
 
-test("at Google's latencies a member is still down when its VM is RUNNING, and a second stop overlaps", async () => {
-  await lab.boot("--latency", "gce");
-  await lab.api("POST", `${VM_0}/stop`);
-  await untilStatus("TERMINATED");
-  await lab.api("POST", `${VM_0}/start`);
-  await untilStatus("RUNNING");
-  // With a different user agent, the request looks like a plugin's.
-  const url =
-    "http://127.0.0.1:8700/compute/v1/projects/etcd-lab/zones/us-west1-b/instances/controller-1/stop";
-  await lab.inNetwork(["curl", "-sSf", "-X", "POST", "-A", "plugin", "-H", "Authorization: Bearer lab", url]);
-  expect(lab.overlappingStops()).toMatchObject([
-    { host: "controller-1", what: "VM stopped", running: ["controller-2"], down: [{ host: "controller-0" }] },
-  ]);
-  lab.allowsOverlappingStops("this test plays a product that breaks the promise");
+  test("a stop that the plan cannot predict waits for the member, although its VM is RUNNING long before", async () => {
+    await lab.mustUp({}, ...ownProgram(lab, machineTypeTransform("e2-standard-4", "transforms")));
+    expect(lab.membersTakenDown()).toEqual(controllers(3));
+  });
+
+  // This comes last, because it leaves a VM stopped.
+  test("a member is still down when its VM is RUNNING, and a second stop overlaps", async () => {
+    await lab.api("POST", `${VM_0}/stop`);
+    await untilStatus("TERMINATED");
+    await lab.api("POST", `${VM_0}/start`);
+    await untilStatus("RUNNING");
+    // With a different user agent, the request looks like a plugin's.
+    const url =
+      "http://127.0.0.1:8700/compute/v1/projects/etcd-lab/zones/us-west1-b/instances/controller-1/stop";
+    await lab.inNetwork([
+      "curl",
+      "-sSf",
+      "-X",
+      "POST",
+      "-A",
+      "plugin",
+      "-H",
+      "Authorization: Bearer lab",
+      url,
+    ]);
+    expect(lab.overlappingStops()).toMatchObject([
+      {
+        host: "controller-1",
+        what: "VM stopped",
+        running: ["controller-2"],
+        down: [{ host: "controller-0" }],
+      },
+    ]);
+    lab.allowsOverlappingStops("this test plays a product that breaks the promise");
+  });
 });
