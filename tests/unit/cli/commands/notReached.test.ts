@@ -70,5 +70,5 @@ test("an abort that loses the connection while it waits prints the cause", async
   await world.abort();
   const warnings = jest.mocked(process.stderr.write).mock.calls.join("");
   expect(warnings).toContain(`${ALL} could not be reached: ${EXPIRED.message}`);
-  expect(warnings).not.toContain("not every member is serving");
+  expect(warnings).not.toContain("not healthy");
 });

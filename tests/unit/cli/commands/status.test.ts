@@ -58,17 +58,17 @@ test("an fsync time from too few writes is marked, to explain why it has no noti
   expect(text).toMatch(/ ~103 ms\n~ Fewer than 1000 writes .*needs attention/s);
 });
 
-test.each<[string, Situation]>([
-  ["all is well", {}],
-  ["a reboot is due", { members: [{ rebootReasons: ["a new kernel"] }, {}, {}] }],
-  ["a member is stopped", { members: [{}, {}, STOPPED] }],
-])("when %s, it does not claim that the clients can reach the cluster", (_, situation) => {
+test.each<[string, Situation, string | undefined]>([
+  ["all is well", {}, "Nothing that was checked needs attention"],
+  ["a reboot is due", { members: [{ rebootReasons: ["a new kernel"] }, {}, {}] }, undefined],
+  ["a member is stopped", { members: [{}, {}, STOPPED] }, undefined],
+])("when %s, it does not claim that the clients can reach the cluster", (_, situation, allClear) => {
   const text = screen(situation).replace(/\s+/g, " ");
   expect(text).toMatch(/^The cluster accepts writes\./);
   expect(text).toContain(
     "Not checked: the clients' access, so if the API servers fail, run `npx --no etcd-on-gce verify --stack prod` and see docs/operate/control-plane.md#let-the-api-servers-connect",
   );
-  expect(text).not.toContain("Nothing needs attention");
+  expect(/Nothing[\w ]* needs attention/.exec(text)?.[0]).toBe(allClear);
 });
 
 test("in an outage of etcd itself, it does not point to the clients' access", () => {
