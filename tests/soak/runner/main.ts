@@ -3,10 +3,8 @@
 import { readdirSync } from "node:fs";
 import { Command } from "@commander-js/extra-typings";
 import { execa, execaSync } from "execa";
-import { asksForProviders } from "../../../lab/commands/shared/providers.ts";
-import { pluginKinds } from "../../../lab/commands/shared/toolchain.ts";
-import { RELEASE_SET } from "./releaseSet.ts";
-import { type Result, Results } from "./results.ts";
+import { choosePlugins, ON_PROVIDERS } from "./plugins.ts";
+import { Results } from "./results.ts";
 import { JEST, JEST_FLAGS, runSuite } from "./runSuite.ts";
 import { schedule } from "./schedule.ts";
 import { sourceTree } from "./sourceTree.ts";
@@ -16,14 +14,13 @@ const SUITES = readdirSync("tests/soak").flatMap((file) => /^(.+)\.test\.ts$/.ex
 
 const command = new Command("npm run test:soak --")
   .description(
-    `Runs the soak suites that have not passed on this source tree yet, two at a time. Stop it with Ctrl-C, and run it again to continue. The results and logs are in .soak/. With ETCD_LAB_PLUGINS=terraform, the suites run on the real providers, and have results of their own.
+    `Runs the soak suites that have not passed on this source tree yet, two at a time. Stop it with Ctrl-C, and run it again to continue. The results and logs are in .soak/.
 
-With any of Jest's own options, such as -t, it runs Jest directly and records nothing. The default is then all suites.`,
+These suites run on the Terraform providers, and the others on the lab's installed plugins: ${ON_PROVIDERS.join(", ")}. ETCD_LAB_PLUGINS chooses the plugins for all suites instead. A result counts only for the plugins that it ran on.
+
+With any of Jest's own options, such as -t, it runs Jest directly and records nothing. Only ETCD_LAB_PLUGINS then chooses the plugins.`,
   )
-  .argument(
-    "[suites...]",
-    `names of suites, or patterns for their paths, such as "." for all (default: ${RELEASE_SET.join(" ")})`,
-  )
+  .argument("[suites...]", "names of suites, or patterns for their paths (default: all)")
   .option("--rerun", "run these suites even if they have passed")
   .option(
     "--accept-other-trees",
@@ -42,15 +39,10 @@ function suitesMatching(pattern: string): string[] {
   return found;
 }
 
-function pluginsInUse(): string {
-  if (asksForProviders()) return "terraform";
-  const [kind = "", ...others] = new Set(pluginKinds().map((plugin) => plugin.kind));
-  return others.length > 0 ? "mixed" : kind;
-}
-
 async function runPending(
   pending: readonly string[],
-  conditions: Pick<Result, "plugins" | "cases">,
+  cases: string,
+  pluginsOf: (suite: string) => string,
   results: Results,
   stop: AbortSignal,
 ): Promise<void> {
@@ -58,9 +50,9 @@ async function runPending(
   await schedule(pending, labs, async (suite) => {
     if (stop.aborted) return;
     console.log(`${suite}: started, logging to ${results.logOf(suite)}`);
-    const result = await runSuite(suite, results.logOf(suite), stop);
+    const result = await runSuite(suite, pluginsOf(suite), results.logOf(suite), stop);
     if (!result) return;
-    results.set(suite, { ...result, ...conditions });
+    results.set(suite, { ...result, cases });
     console.log(`${suite}: ${result.outcome} after ${result.minutes.toFixed(1)} min`);
   });
 }
@@ -74,10 +66,10 @@ async function main(): Promise<number> {
   if (args.some((arg) => arg.startsWith("-")))
     return (await execa(JEST, [...JEST_FLAGS, ...args], { stdio: "inherit", reject: false })).exitCode ?? 1;
 
-  const suites = [...new Set((args.length > 0 ? args : RELEASE_SET).flatMap(suitesMatching))];
-  const plugins = pluginsInUse();
+  const suites = args.length > 0 ? [...new Set(args.flatMap(suitesMatching))] : SUITES;
+  const pluginsOf = choosePlugins();
   // A result counts only for the plugins that it ran on.
-  const results = new Results(`.soak/${plugins}`);
+  const results = new Results((suite) => `.soak/${pluginsOf(suite)}`);
   if (startOver) results.forget(SUITES);
   if (rerun) results.forget(suites);
 
@@ -94,7 +86,7 @@ async function main(): Promise<number> {
   const pending = notPassed(sourceTree());
   const passed = suites.length - pending.length;
   if (passed > 0) console.log(`Already passed: ${passed} of ${suites.length}. To repeat them, add --rerun.`);
-  await runPending(pending, { plugins, cases }, results, stop.signal);
+  await runPending(pending, cases, pluginsOf, results, stop.signal);
 
   const tree = sourceTree();
   const counted = acceptOtherTrees ? "accepted" : "does not count";

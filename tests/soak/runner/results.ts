@@ -20,10 +20,9 @@ export interface Result {
 
 /** The results and logs of a soak run, with files for each suite. They outlive the process, so that it can continue. */
 export class Results {
-  private readonly dir: string;
-  constructor(dir: string) {
-    this.dir = dir;
-    mkdirSync(dir, { recursive: true });
+  private readonly dirOf: (suite: string) => string;
+  constructor(dirOf: (suite: string) => string) {
+    this.dirOf = dirOf;
   }
 
   get(suite: string): Result | undefined {
@@ -33,6 +32,7 @@ export class Results {
 
   set(suite: string, result: Result): void {
     const file = this.fileOf(suite);
+    mkdirSync(this.dirOf(suite), { recursive: true });
     // A run that is killed must not leave half a file.
     writeFileSync(`${file}.new`, JSON.stringify(result));
     renameSync(`${file}.new`, file);
@@ -43,7 +43,7 @@ export class Results {
   }
 
   logOf(suite: string): string {
-    return join(this.dir, `${suite}.log`);
+    return join(this.dirOf(suite), `${suite}.log`);
   }
 
   /** @param noteOn says what a reader must know about a result, or nothing */
@@ -77,6 +77,6 @@ export class Results {
   }
 
   private fileOf(suite: string): string {
-    return join(this.dir, `${suite}.json`);
+    return join(this.dirOf(suite), `${suite}.json`);
   }
 }

@@ -1,6 +1,7 @@
 import {
   createWriteStream,
   existsSync,
+  mkdirSync,
   mkdtempSync,
   openSync,
   readdirSync,
@@ -9,7 +10,7 @@ import {
   rmSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { execa, execaSync } from "execa";
 import { signal } from "../../../lab/hosts/signal.ts";
 import type { Result } from "./results.ts";
@@ -25,18 +26,20 @@ export const JEST_FLAGS = ["--selectProjects", "soak", "--runInBand", "--verbose
  */
 export async function runSuite(
   suite: string,
+  plugins: string,
   logFile: string,
   stop: AbortSignal,
-): Promise<Omit<Result, "plugins"> | undefined> {
+): Promise<Result | undefined> {
   const commit = execaSync("git", ["describe", "--always", "--dirty", "--exclude=*"]).stdout;
   const tree = sourceTree();
   const labsDir = mkdtempSync(join(tmpdir(), "soak-"));
   const report = join(labsDir, "jest.json");
+  mkdirSync(dirname(logFile), { recursive: true });
   const log = createWriteStream("", { fd: openSync(logFile, "w") });
   const began = Date.now();
   const flags = ["--json", "--outputFile", report, "--runTestsByPath", `tests/soak/${suite}.test.ts`];
   const jest = execa(JEST, [...JEST_FLAGS, ...flags], {
-    env: { ETCD_LAB_TESTS: labsDir },
+    env: { ETCD_LAB_TESTS: labsDir, ...(plugins === "terraform" ? { ETCD_LAB_PLUGINS: plugins } : {}) },
     stdio: ["ignore", log, log],
     // With a process group of its own, one signal stops everything that the suite has started.
     detached: true,
@@ -61,6 +64,7 @@ export async function runSuite(
     outcome,
     commit,
     tree: sourceTree() === tree ? tree : undefined,
+    plugins,
     minutes,
     passedTests,
     totalTests,

@@ -3,21 +3,22 @@ export const NEED_THE_MACHINE_ALONE: readonly string[] = ["sideBySide"];
 
 /** These start first, so that the run does not end with one long suite and an idle core. */
 export const LONGEST: readonly string[] = [
-  "ladder",
-  "routine",
   "logins",
-  "faultsDuring",
-  "largeDatabase",
+  "ladder",
   "productionIncidents",
-  "verifyUnderLoad",
   "production",
-  "downgrade",
-  "faultsIdle",
-  "commands",
-  "restoreLeftovers",
-  "hiddenDamage",
-  "controlPlane",
+  "largeDatabase",
   "killed",
+  "restoreLeftovers",
+  "faultsDuring",
+  "unpredicted",
+  "faultsIdle",
+  "hostKeys",
+  "downgrade",
+  "restoreCommand",
+  "selftest",
+  "restoreFrom",
+  "alerts",
 ];
 
 /** Runs up to `labs` suites at a time, and then those that need the machine alone. */

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { execa, execaSync } from "execa";
 import { needs } from "../../needs.ts";
-import { RELEASE_SET } from "../../soak/runner/releaseSet.ts";
+import { ON_PROVIDERS } from "../../soak/runner/plugins.ts";
 import { LONGEST, NEED_THE_MACHINE_ALONE, schedule } from "../../soak/runner/schedule.ts";
 import { FILES, ROOT } from "../repository.ts";
 
@@ -19,17 +19,12 @@ test("two suites run at a time, the longest first, and nothing runs beside one t
   expect(together).toEqual(["killed", "killed,a", "a,b", "sideBySide"]);
 });
 
-test("the schedule and the release's set name only suites that exist", () => {
-  const named = [
-    ...LONGEST,
-    ...NEED_THE_MACHINE_ALONE,
-    ...RELEASE_SET.filter((name) => name !== "takeoverOf"),
-  ];
+test("the runner names only suites that exist", () => {
+  const named = [...LONGEST, ...NEED_THE_MACHINE_ALONE, ...ON_PROVIDERS];
   expect(named.filter((suite) => !FILES.includes(`tests/soak/${suite}.test.ts`))).toEqual([]);
 });
 
 needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
-  const ALL = ".";
   const reports = (passed: number) => `echo '{"numPassedTests": ${passed}, "numTotalTests": 2}' >"$report"`;
   const runner = join(ROOT, "tests/soak/runner/main.ts");
   let dir: string;
@@ -84,11 +79,24 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
   });
   afterEach(() => rmSync(dir, { recursive: true }));
 
-  test("without arguments, it runs the release's set, which includes every takeover", async () => {
-    const names = [...RELEASE_SET.filter((name) => name !== "takeoverOf"), "takeoverOf1", "takeoverOf2"];
-    for (const name of [...names, "productionGuide"]) suite(name, reports(2));
-    const { exitCode, ran } = await soak();
-    expect([exitCode, [...ran].sort()]).toEqual([0, names.sort()]);
+  /** Adds a suite that records the plugins that its labs would be asked for. */
+  const suiteOnPlugins = (name: string) =>
+    script(`tests/soak/${name}.test.ts`, `echo "${name} on $ETCD_LAB_PLUGINS." >>ran; ${reports(2)}`);
+
+  test("without arguments, it runs every suite once, and only the listed ones on the Terraform providers", async () => {
+    for (const name of ["production", "productionGuide"]) suiteOnPlugins(name);
+    const { exitCode, ran, stdout } = await soak();
+    expect([exitCode, ran]).toEqual([0, ["production on terraform.", "a", "ab", "productionGuide on ."]]);
+    expect(stdout).toMatch(/^production +passed .* terraform .*\nproductionGuide +passed .* stand-in /m);
+    expect(await soak()).toMatchObject({ exitCode: 0, ran: [] });
+  });
+
+  test("ETCD_LAB_PLUGINS overrides that list, and such a pass does not count for a release", async () => {
+    suiteOnPlugins("production");
+    plugins = "stand-in";
+    expect((await soak()).ran).toEqual(["production on stand-in.", "a", "ab"]);
+    plugins = "";
+    expect((await soak()).ran).toEqual(["production on terraform."]);
   });
 
   test("a second run repeats only what has not passed, and the table keeps each suite's commit", async () => {
@@ -96,10 +104,10 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
     suite("fails", `${reports(1)}; exit 1`);
     suite("skips", reports(0));
     const first = commit();
-    expect(await soak(ALL)).toMatchObject({ exitCode: 1, ran: ["a", "ab", "crashes", "fails", "skips"] });
+    expect(await soak()).toMatchObject({ exitCode: 1, ran: ["a", "ab", "crashes", "fails", "skips"] });
     // This commit has the same files.
     const second = commit();
-    const { exitCode, ran, stdout } = await soak(ALL);
+    const { exitCode, ran, stdout } = await soak();
     expect([exitCode, ran]).toEqual([1, ["crashes", "fails", "skips"]]);
     expect(
       stdout
@@ -121,15 +129,15 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
     ["a commit", commit],
     ["a new file that is not committed", () => undefined],
   ])("after %s, earlier passes count only if the user asks for that", async (_, record) => {
-    await soak(ALL);
+    await soak();
     writeFileSync(join(dir, "new.ts"), "");
     record();
-    expect(await soak("--accept-other-trees", ALL)).toMatchObject({
+    expect(await soak("--accept-other-trees")).toMatchObject({
       exitCode: 0,
       ran: [],
       stdout: expect.stringMatching(/^a +passed .*another source tree: accepted/m),
     });
-    expect(await soak(ALL)).toMatchObject({
+    expect(await soak()).toMatchObject({
       exitCode: 0,
       ran: ["a", "ab"],
       stdout: expect.not.stringContaining("another"),
@@ -138,7 +146,7 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
 
   test("a pass does not count if the checkout changes before the run ends", async () => {
     suite("ab", `touch new.ts; ${reports(2)}`);
-    const { exitCode, stdout } = await soak(ALL);
+    const { exitCode, stdout } = await soak();
     expect([exitCode, stdout.match(/does not count/g)?.length]).toEqual([1, 2]);
   });
 
@@ -150,32 +158,32 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
 
   test("a skipped suite is not a pass", async () => {
     suite("skips", reports(0));
-    expect(await soak(ALL)).toMatchObject({
+    expect(await soak()).toMatchObject({
       exitCode: 1,
       stderr: expect.stringMatching(/Not passed: skips\n.*\.soak\/stand-in\/skips\.log/),
     });
   });
 
   test("a result counts only for the plugins that it ran on", async () => {
-    await soak(ALL);
+    await soak();
     plugins = "terraform";
     expect(await soak("a")).toMatchObject({
       ran: ["a"],
       stdout: expect.stringMatching(/^a +passed .* terraform +\w+$/m),
     });
-    expect((await soak(ALL)).ran).toEqual(["ab"]);
+    expect((await soak()).ran).toEqual(["ab"]);
     plugins = "";
-    expect((await soak(ALL)).ran).toEqual([]);
+    expect((await soak()).ran).toEqual([]);
   });
 
   test("--rerun forgets the named suites, --start-over all of them, and a mistyped name none", async () => {
-    await soak(ALL);
+    await soak();
     expect(await soak("--rerun", "a")).toMatchObject({ exitCode: 0, ran: ["a"] });
     expect(await soak("--start-over", "typo")).toMatchObject({
       exitCode: 1,
       stderr: expect.stringContaining('"typo"'),
     });
-    expect(await soak(ALL)).toMatchObject({ exitCode: 0, ran: [] });
+    expect(await soak()).toMatchObject({ exitCode: 0, ran: [] });
     expect((await soak("--start-over", "a")).ran).toEqual(["a"]);
     expect((await soak("tests/soak/a")).ran).toEqual(["ab"]);
   });
@@ -185,13 +193,13 @@ needs("Linux").describe("in a checkout whose suites are shell scripts", () => {
       "aa",
       `[[ -e booted ]] || { mkdir -p "$ETCD_LAB_TESTS/lab/hosts"; touch booted; sleep 600; }; ${reports(2)}`,
     );
-    const running = start(ALL);
+    const running = start();
     while (!existsSync(join(dir, "booted")) && running.nodeChildProcess.exitCode === null)
       await setTimeout(20);
     running.kill("SIGINT");
     expect(await running).toMatchObject({ exitCode: 130, stdout: expect.stringMatching(/^aa +not run$/m) });
     expect(existsSync(join(dir, "down"))).toBe(true);
-    expect(await soak(ALL)).toMatchObject({ exitCode: 0, ran: ["aa", "ab"] });
+    expect(await soak()).toMatchObject({ exitCode: 0, ran: ["aa", "ab"] });
   });
 
   test("Jest's own options go to Jest, and such a partial run is not recorded", async () => {
