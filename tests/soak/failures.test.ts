@@ -27,7 +27,8 @@ describe("a first up that fails", () => {
     expect(output).toContain('- sshReach: got "telnet"; use internal, iap, external or bastion');
     expect(output).toContain("- contollerCount: got a value; there is no such setting");
     expect(await lab.api("GET", "global/networks")).not.toHaveProperty("items");
-    await lab.unset("controllerCount", "etcdVersion", "etcdSha256", "sshReach", "contollerCount");
+    await lab.unset("controllerCount", "etcdVersion", "etcdSha256", "contollerCount");
+    await lab.set({ sshReach: "internal" });
   });
 
   test("without etcdVersion gets the program's refusal, and not Pulumi's own", async () => {
