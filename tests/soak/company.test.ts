@@ -87,6 +87,7 @@ test("tags, metadata and DNS names change in place", async () => {
     networkTags: "allow-google-apis",
     vmMetadata: "enable-osconfig=TRUE",
     memberDnsNames: "etcd-%d.example.com",
+    extraSans: "api.example.com",
   });
   expect(await lab.api("GET", "zones/us-west1-b/instances/controller-1")).toMatchObject({
     tags: { items: expect.arrayContaining(["controller", "allow-google-apis"]) },

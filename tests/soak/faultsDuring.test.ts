@@ -59,30 +59,30 @@ async function declare(settings: Record<string, string>): Promise<string> {
     .join(", ");
 }
 
-/** A sample gives a change as many faults as it has variants, such as the steps of a CA rotation. */
-const CHANGES: readonly (Change & { readonly variants: number })[] = [
-  { name: "configuration", variants: 1, declare: quota },
+/** `faults` is how many a sample injects into the change. A step that one fault has stopped meets the next fault too. */
+const CHANGES: readonly (Change & { readonly faults: number })[] = [
+  { name: "configuration", faults: 1, declare: quota },
   {
     name: "upgrade",
-    variants: LADDER.length,
+    faults: LADDER.length,
     // After the newest release there is nothing to upgrade to, so cause a rolling restart instead.
     declare: (round) => {
       const etcdVersion = LADDER[round];
       return etcdVersion ? declare({ etcdVersion }) : quota(100 + round);
     },
   },
-  { name: "renewal", variants: 1, declare: leavesAreDue },
-  { name: "CA rotation", variants: 3, declare: nextCaStep },
+  { name: "renewal", faults: 1, declare: leavesAreDue },
+  { name: "CA rotation", faults: 3, declare: nextCaStep },
   {
     name: "growing and shrinking",
-    variants: 2,
+    faults: 2,
     declare: (round) => declare({ controllerCount: round % 2 === 0 ? "5" : "3" }),
   },
-  { name: "lost VM", variants: 2, declare: loseVm, takesData: true, flags: ["--refresh"] },
+  { name: "lost VM", faults: 2, declare: loseVm, takesData: true, flags: ["--refresh"] },
 ];
 
 /** One entry for each fault of a sample: the change that it is injected into. */
-const TURNS = CHANGES.flatMap((change) => Array<Change>(change.variants).fill(change));
+const TURNS = CHANGES.flatMap((change) => Array<Change>(change.faults).fill(change));
 
 function faultsFor(change: Change): Fault[] {
   const chosen = TURNS.flatMap((each, turn) =>

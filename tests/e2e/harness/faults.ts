@@ -81,7 +81,7 @@ async function runAgain(lab: Lab, phase: string, settingsBefore: string): Promis
   const { status, output } = await lab.up({}, ...again);
   if (status === 0) return;
   const declared = lab.settings();
-  if (declared === settingsBefore || !/refused|same run that changes the CAs/.test(output))
+  if (declared === settingsBefore || !/refused|UPGRADE_TOO_EARLY|same run that changes the CAs/.test(output))
     throw new Error(output);
   lab.putSettings(settingsBefore);
   await lab.mustUp({}, ...again);

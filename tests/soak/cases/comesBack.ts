@@ -38,7 +38,8 @@ export function testComingBack(lab: Lab): void {
     const put = `head -c 1000000 /dev/urandom | base64 -w0 | ${etcdctlFor()} put big >/dev/null`;
     await lab.onHost("controller-0", "bash", "-c", `for i in $(seq 100); do ${put}; done`);
     await untilStartedInVain(12);
-    expect((await lab.run("verify")).output).toMatch(/^controller-1: /m);
+    const { findings } = JSON.parse((await lab.run("tool", "verify", "--format=json")).stdout);
+    expect(findings).toContainEqual(expect.objectContaining({ where: VICTIM, isReminder: false }));
     await lab.must("unfill", VICTIM);
     await expectWhole();
   });

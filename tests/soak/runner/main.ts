@@ -16,7 +16,7 @@ const command = new Command("npm run test:soak --")
   .description(
     `Runs the soak suites that have not passed on this source tree yet, two at a time. Stop it with Ctrl-C, and run it again to continue. The results and logs are in .soak/.
 
-These suites run on the Terraform providers, and the others on the lab's installed plugins: ${ON_PROVIDERS.join(", ")}. ETCD_LAB_PLUGINS chooses the plugins for all suites instead. A result counts only for the plugins that it ran on.
+These suites run on the Terraform providers: ${ON_PROVIDERS.join(", ")}. The others run on the lab's installed plugins. ETCD_LAB_PLUGINS chooses the plugins for all suites instead. A result counts only for the plugins that it ran on.
 
 With any of Jest's own options, such as -t, it runs Jest directly and records nothing. Only ETCD_LAB_PLUGINS then chooses the plugins.`,
   )
