@@ -18,7 +18,7 @@ upgrade_steps_after() {
   local page=UPGRADING.md heading
   sed -n 's/^## \([0-9.]*\)$/\1/p' "$page" | while read -r heading; do
     if [[ $(printf '%s\n' "$1" "$heading" | sort -V | tail -n 1) != "$1" ]]; then
-      sed -n "/^## $heading\$/,/^#/ { /^- /p; }" "$page"
+      sed -n "/^## $heading\$/,/^#/ { s/ <!--.*-->\$//; /^- /p; }" "$page"
     fi
   done
 }

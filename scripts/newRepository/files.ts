@@ -61,7 +61,7 @@ const { policies } = require("etcd-on-gce/dist/policy/policies");
 new PolicyPack("etcd-on-gce", { policies });
 `;
 
-const CONTROL_PLANE = "examples/control-plane";
+export const CONTROL_PLANE = "examples/control-plane";
 
 const CONTROL_PLANE_PROGRAM = `// An upgrade rewrites this file. The settings are in Pulumi.STACK.yaml: see README.md.
 module.exports = require("etcd-on-gce/dist/${CONTROL_PLANE}").default;

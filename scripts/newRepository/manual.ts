@@ -19,11 +19,11 @@ export function withoutDeadLinks(
   });
 }
 
-/** The sections of UPGRADING.md for the versions after this one, the oldest first. */
+/** The sections of UPGRADING.md for the versions after this one that have steps, the oldest first. */
 export function stepsSince(version: string, upgrading: string): string[] {
   const isLater = (section: string) => isNewer(/^## (\d+\.\d+\.\d+)$/m.exec(section)?.[1] ?? "", version);
   const sections = upgrading.split(/^(?=## )/m).filter(isLater);
-  return sections.reverse().map((section) => section.trimEnd());
+  return sections.reverse().flatMap((section) => (/^- /m.test(section) ? section.trimEnd() : []));
 }
 
 /** A repository that was generated between two releases has only the steps that its version had at that time. */
@@ -37,9 +37,4 @@ export function stepsAddedTo(version: string, upgrading: string, earlierCopy: st
     .split("\n")
     .filter((line) => line.startsWith("- ") && !known.includes(withoutLinks(line)));
   return added.length > 0 ? [`## ${version}\n\n${added.join("\n")}`] : [];
-}
-
-/** A repository from `npm run new` is not a fork, so those steps would only hide the ones that concern its team. */
-export function withoutStepsForForks(upgrading: string): string {
-  return upgrading.replace(/^- \*\*A fork:\*\*.*\n/gm, "");
 }

@@ -11,9 +11,10 @@ import { PROGRAM_RELEASE } from "../../core/programRelease.ts";
 import { envTemplatesIn } from "./envTemplates.ts";
 import { ourFiles, PROGRAM_FILES, usersFiles } from "./files.ts";
 import { inspectFolder, RECORD_FILE, type RunRecord } from "./folder.ts";
-import { stepsAddedTo, stepsSince, withoutStepsForForks } from "./manual.ts";
+import { stepsAddedTo, stepsSince } from "./manual.ts";
 import { ownCommit, ownUrl } from "./origin.ts";
 import { packageFiles, type Tarball } from "./packages.ts";
+import { contentsOf, relevantSteps } from "./relevantSteps.ts";
 import { hasOwnJob, stackListOf } from "./stacks.ts";
 
 type Content = string | Buffer;
@@ -134,7 +135,7 @@ function upgradeReport(
     return `  ${path} (${found === undefined ? "restored" : path in now.ourFiles ? "overwritten" : "removed"})`;
   });
   const theirs = existsSync(join(dir, UPGRADING)) ? readText(join(dir, UPGRADING)) : upgrading;
-  const relevant = withoutStepsForForks(upgrading);
+  const relevant = relevantSteps(upgrading, contentsOf(dir, last, stacks));
   const steps = [...stepsAddedTo(last.version, relevant, theirs), ...stepsSince(last.version, relevant)];
   return [
     `Upgraded ${dir} from etcd-on-gce ${last.version} to ${now.version}.`,

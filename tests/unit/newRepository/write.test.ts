@@ -263,9 +263,50 @@ describe("an upgrade", () => {
     expect(json(RECORD).version).toBe(PROGRAM_RELEASE);
   });
 
+  describe("prints a step only if the repository's files leave it open", () => {
+    const STEPS = {
+      workflows: "Everyone with the workflows",
+      alerts: "Everyone with alerts",
+      rotation: "Everyone who has rotated the CA",
+      example: "Everyone who runs `examples/control-plane`",
+      route: "Everyone whose cluster does not set `sshReach`",
+      ownCode: "Your own program, if it has firewall rules",
+      fork: "A fork",
+    };
+    const prodWith = (line: string) => ({ "Pulumi.prod.yaml": `${text("Pulumi.prod.yaml")}  ${line}\n` });
+    const UNKNOWN = ["alerts", "rotation", "route", "ownCode"];
+
+    test.each<[string, () => Record<string, string>, string[]]>([
+      ["a new repository", () => ({}), []],
+      ["a list of stacks", () => ({ [LIST]: '[{"stack":"prod","deploy":false}]' }), ["workflows"]],
+      ["alerts", () => prodWith("etcd-on-gce:alerts: true"), ["alerts"]],
+      ["alerts that are turned off", () => prodWith("etcd-on-gce:alerts: false"), []],
+      ["a second CA", () => prodWith("caActive: 2"), ["rotation"]],
+      ["a stack without sshReach", () => ({ "Pulumi.old.yaml": "config: {}\n" }), ["route"]],
+      ["a stack of the example", () => ({ "examples/control-plane/Pulumi.dev.yaml": "" }), ["example"]],
+      ["another Pulumi project", () => ({ "nodes/Pulumi.yaml": "name: nodes\n" }), ["ownCode"]],
+      ["a stack file that cannot be read", () => ({ "Pulumi.old.yaml": "<<<<<<<\n[" }), UNKNOWN],
+      [
+        "a program that adds arguments",
+        () => ({
+          "index.ts": text("index.ts").replace("stackSettings()", "{ ...stackSettings(), alerts: true }"),
+        }),
+        UNKNOWN,
+      ],
+    ])("with %s", (_, files, expected) => {
+      commit({ ...recordWith({ version: "0.15.0" }), ...files() });
+      const report = run();
+      const printed = Object.entries(STEPS).filter(([, start]) => report.includes(`- **${start}`));
+      expect(printed.map(([name]) => name)).toEqual(expected);
+      expect(report).toContain("- **Scripts that run `restore`");
+      expect(report).not.toContain("<!--");
+    });
+  });
+
   test("within one version prints the steps that have been added to it since", () => {
-    const [step = "none"] = /^- .*\n/m.exec(read("UPGRADING.md")) ?? [];
-    commit({ "UPGRADING.md": text("UPGRADING.md").replace(/^- .*\n/m, "") });
+    const forEveryone = /^- .*(?<!-->)\n/m;
+    const [step = "none"] = forEveryone.exec(read("UPGRADING.md")) ?? [];
+    commit({ "UPGRADING.md": text("UPGRADING.md").replace(forEveryone, "") });
     const report = run();
     expect(report).toContain(
       `First run \`npm ci\` in your repository.\n\nFollow these upgrade steps:\n\n## ${PROGRAM_RELEASE}\n\n${step.slice(0, 30)}`,

@@ -32,7 +32,7 @@ test("the tag has the version, the new upgrade steps and the commits since the l
   expect(first).toMatchObject({ status: 0, stderr: "" });
   expect(first.stdout).toContain("Upgrade steps:\n\n- ");
   const sections = [
-    "## 1.10.0\n\n- Turn the wheel.",
+    "## 1.10.0\n\n- Turn the wheel. <!-- only if: workflows -->",
     "## 1.9.0\n\n- An old step, reworded.",
     "## Retired names\n\n- Not a step.",
   ];
