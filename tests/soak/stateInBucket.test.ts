@@ -64,12 +64,13 @@ test("the workflows' read-only login can preview and verify, but not deploy", as
 });
 
 describe("the weekly run", () => testWeeklyRun(lab, fork));
-describe("changes by hand", () => testChangesByHand(fork));
 
 test("a refresh that only updates the stack's reference to itself is not drift", async () => {
   expect(await inProd(0, "pulumi refresh --yes --skip-preview --stack prod")).toContain("1 updated");
   expect(await inProd(0, `${TOOL} verify --stack prod`)).not.toContain("a refresh");
 });
+
+describe("changes by hand", () => testChangesByHand(fork));
 
 test("a restore brings the data back, and leaves the state under its key", async () => {
   lab.allowsOverlappingStops("a restore stops all members");

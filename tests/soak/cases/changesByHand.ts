@@ -13,9 +13,6 @@ export function testChangesByHand(fork: Repository): void {
   const upWith = (setting: string, value: string) =>
     inProd(`pulumi config set --stack prod etcd-on-gce:${setting} ${value}\n${UP}`);
 
-  // The suite has put the stack's file back by then.
-  afterAll(() => inProd(UP));
-
   test("a merge does not reopen a range that was closed by hand, and is deployed once it includes that", async () => {
     const main = parse(fork.read(FILE));
     const merge = (ranges: string[]) =>
