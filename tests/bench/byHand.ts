@@ -2,6 +2,8 @@ import { accessOf } from "../../cli/ssh/access.ts";
 import { withSsh } from "../../client/ssh/client.ts";
 import { shellQuote } from "../../core/controller/shell.ts";
 import { readStackExport } from "../../core/stackExport.ts";
+import type { Route } from "../../core/toolCommand.ts";
+import { engineEnvironment } from "../../lab/commands/shared/engine.ts";
 import type { Lab } from "../e2e/harness/lab.ts";
 
 /** Runs a shell script on a controller, and returns its output. */
@@ -15,19 +17,22 @@ export async function withPlainSsh<T>(
   lab: Lab,
   hosts: readonly string[],
   use: (ssh: Ssh) => Promise<T>,
+  route: Route = { inside: true },
 ): Promise<T> {
   const state = readStackExport(await lab.plainState());
+  // A tunnel needs the lab's gcloud.
+  const env = engineEnvironment();
   const commandLines = new Map<string, readonly string[]>();
 
   const ssh: Ssh = async (host, script) => {
     const argv = commandLines.get(host);
     if (!argv) throw new Error(`no key is loaded for ${host}`);
-    return (await lab.inNetwork([...argv, shellQuote(script)], { input: "" })).stdout;
+    return (await lab.inNetwork([...argv, shellQuote(script)], { input: "", env })).stdout;
   };
   const loadKeys = ([host, ...others]: readonly string[]): Promise<T> =>
     host === undefined
       ? use(ssh)
-      : withSsh(accessOf(state, host, { inside: true }), ["bash", "-ec"], (argv) => {
+      : withSsh(accessOf(state, host, route), ["bash", "-ec"], (argv) => {
           commandLines.set(host, argv);
           return loadKeys(others);
         });

@@ -22,6 +22,7 @@ async function main(): Promise<void> {
     backup: async () => (await import("./restore.ts")).benchBackup(),
     read: async () => (await import("./read.ts")).benchRead(),
     outage: async () => (await import("./restore.ts")).benchOutage(),
+    incident: async () => (await import("./incident.ts")).benchIncident(),
     reports: async () => (await import("./reports.ts")).benchReports(),
   };
   const { describePlugins } = await import("../../lab/commands/plugins.ts");

@@ -10,6 +10,7 @@ export const BENCHMARKS = {
   backup: "only the backup of 1 GB under load",
   read: "`etcdctl --backup` on 100 MB and 1 GB under load",
   outage: "only the outage of a restore onto running VMs",
+  incident: "`status`, `verify` and `etcdctl` through IAP, with three and seven members",
   reports: "the reports to Cloud Monitoring under load",
 } as const;
 

@@ -12,6 +12,7 @@ const PARTS: Readonly<Record<Benchmark, readonly string[]>> = {
   backup: ["workload", "storage"],
   read: ["workload", "storage"],
   outage: ["workload", "storage"],
+  incident: [],
   reports: ["workload", "storage"],
 };
 
