@@ -17,6 +17,11 @@ const BLOCK = filledIn(manualBlock("plain-pulumi"), { PROJECT: "etcd-lab" });
 /** The lab has no browser to log in with, no APIs to enable, and no registry. */
 const WITHOUT_INTERNET =
   'gcloud() { [[ "$1 $2" == "auth login" || "$1 $2" == "services enable" ]]; }\nnpm() { :; }';
+/** The beginning of the real gcloud's error. */
+const NO_LOGIN = `ERROR: (gcloud.auth.print-access-token) You do not currently have an active account selected.
+Please run:
+
+  $ gcloud auth login`;
 
 function type(commands: string) {
   return onLaptop(lab, clone, `${WITHOUT_INTERNET}\n${commands}`, {
@@ -63,11 +68,9 @@ afterAll(() => lab.down());
 test("without a login for gcloud, the block's preview succeeds, and its update creates nothing", async () => {
   const loggedOut = join(lab.dir, "logged-out");
   mkdirSync(loggedOut);
-  const error =
-    "ERROR: (gcloud.auth.print-access-token) You do not currently have an active account selected.";
-  writeFileSync(join(loggedOut, "gcloud"), `#!/bin/sh\necho '${error}' >&2\nexit 1\n`, { mode: 0o755 });
+  writeFileSync(join(loggedOut, "gcloud"), `#!/bin/sh\necho '${NO_LOGIN}' >&2\nexit 1\n`, { mode: 0o755 });
   const { exitCode, all } = await type(`PATH='${loggedOut}':$PATH\n${BLOCK}`);
-  expect(all).toMatch(/\d+ to create.*needs gcloud, and no VM was touched: .*gcloud auth login/s);
+  expect(all).toMatch(/\d+ to create.*needs gcloud, and no VM was touched: run `gcloud auth login`/s);
   expect(exitCode).not.toBe(0);
   expect(await mustType("pulumi stack export")).not.toMatch(/"type": "(gcp|tls|command):/);
   await mustType("pulumi stack rm dev --force --preserve-config");
@@ -87,7 +90,7 @@ test("status and verify find the cluster, and nothing that needs attention", asy
 
 test("pulumi destroy leaves nothing behind", async () => {
   lab.allowsOverlappingStops("the watcher recognises only the lab's own pulumi destroy");
-  await mustType("pulumi destroy --skip-preview");
+  expect(await mustType("pulumi destroy --skip-preview")).toMatch(/- \d\d deleted/);
   for (const collection of ["zones/us-west1-a/disks", "global/firewalls", "global/networks"])
     expect(await lab.api("GET", collection)).not.toHaveProperty("items");
 });
