@@ -14,10 +14,7 @@ export interface LastRun {
 export async function readLastRun(): Promise<LastRun | undefined> {
   const name = `${pulumi.getOrganization()}/${pulumi.getProject()}/${pulumi.getStack()}`;
   const stack = new pulumi.StackReference("self", { name });
-  const read = async (output: string): Promise<string | undefined> => {
-    const { value, secretValue } = await stack.getOutputDetails(output);
-    return value ?? secretValue;
-  };
+  const read = (output: string) => outputOf(stack, output);
   if (!(await read("apiServers"))) return undefined;
   const etcdPrefix = await read("etcdPrefix");
   return {
@@ -27,4 +24,19 @@ export async function readLastRun(): Promise<LastRun | undefined> {
     encryptionKey: await read("encryptionKey"),
     isUnrecorded: etcdPrefix === undefined,
   };
+}
+
+/**
+ * A run with `--target` can store an output as unknown, and `getOutput` then finds none of the others either. Reading a
+ * property of `outputs` does.
+ */
+async function outputOf(stack: pulumi.StackReference, name: string): Promise<string | undefined> {
+  let result: string | undefined;
+  // `apply` skips its callback for an unknown value, but `isSecret` resolves either way.
+  await pulumi.isSecret(
+    pulumi.output(stack.outputs[name]).apply((value) => {
+      result = value;
+    }),
+  );
+  return result;
 }

@@ -152,7 +152,7 @@ describe("the example control plane in the new region", () => {
     await example.paste(filledIn(manualBlock("copy-control-plane-stack"), { OLD_STACK: "prod" }));
     await expect(example.start()).rejects.toThrow(/NOT_READY.*#the-encryption-key/);
     const journal = await lab.onHost("prod2-controller-0", "journalctl", "--unit=kube-apiserver");
-    expect(journal).toContain("unable to transform key");
+    expect(journal).toContain("failed to decrypt data");
   });
 
   test("can still be given that key, and then returns the Secret", async () => {

@@ -74,6 +74,6 @@ place_certificates
 runs_declared || restart
 if ! wait_until 120 "kube-apiserver is ready" is_ready; then
   journalctl --unit kube-apiserver --lines 15 --no-pager --output cat | cut -c1-400 | harmless >&2 || true
-  die NOT_READY "kube-apiserver is not ready after 120 s; see 'journalctl -u kube-apiserver', fix it and run 'pulumi up' again. For 'unable to transform key', see examples/control-plane/README.md#the-encryption-key"
+  die NOT_READY "kube-apiserver is not ready after 120 s; see 'journalctl -u kube-apiserver', fix it and run 'pulumi up' again. If it cannot decrypt or transform a secret, see examples/control-plane/README.md#the-encryption-key"
 fi
 printf 'serving\n'

@@ -189,6 +189,12 @@ describe("a stack that has run before stops with the command that keeps what it 
 
   test.each([
     [OUTPUTS_OF_0_16, { etcdPrefix: "" }, "--plaintext etcdPrefix=/registry"],
+    // A run with --target stores this for an output that waits for a skipped resource.
+    [
+      { ...OUTPUTS_OF_0_16, adminKubeconfig: pulumi.runtime.unknownValue },
+      { etcdPrefix: "" },
+      "--plaintext etcdPrefix=/registry",
+    ],
     [
       OUTPUTS_OF_0_16,
       { etcdPrefix: "", kubernetesVersion: "" },
