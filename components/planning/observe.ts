@@ -17,8 +17,8 @@ import { type HardwareProperties, hardwareOf } from "../../core/plan/vmHardware.
 import { dataDiskName, STACK_LABEL } from "../../core/plan/vmShape.ts";
 import type { Settings } from "../../core/settings/index.ts";
 import { relativeLink } from "../../core/settings/kinds.ts";
+import { partlyKnown } from "../engine/partlyKnown.ts";
 import { explicitProvider, providerRegion } from "../engine/providerSettings.ts";
-import { settled } from "../engine/settled.ts";
 import { ownStack, ownStackLabel } from "../engine/stackName.ts";
 import { findClusterExports } from "../outputs/declaredClusters.ts";
 import { ownNetworkDescription } from "../resources/network.ts";
@@ -84,10 +84,12 @@ async function lastRun(
   namePrefix: string,
 ): Promise<LastRun | undefined> {
   const stack = new pulumi.StackReference(prefixed(namePrefix, "self"), { name: ownStack() });
-  const { value: exported = {} } = await settled(stack.outputs);
-  const own = findClusterExports(name, namePrefix, exported);
+  // A run with `--target` can store any output as unknown, even one of the program's own. That must not hide the others.
+  const own = findClusterExports(name, namePrefix, (await partlyKnown(stack.outputs)) ?? {});
   // Keep only what the plan reads: the other outputs include private keys.
-  const outputs = Object.fromEntries(READ_OUTPUTS.map((output) => [output, own[output]]));
+  const outputs = Object.fromEntries(
+    READ_OUTPUTS.map((output) => [output, pulumi.containsUnknowns(own[output]) ? undefined : own[output]]),
+  );
   if (outputs.settings || !outputs.subnetSelfLink) return lastRunOf(outputs);
   const selfLink = outputs.subnetSelfLink as string;
   const subnet = await unlessNotFound(() => getSubnetwork({ selfLink }, { parent: component }));

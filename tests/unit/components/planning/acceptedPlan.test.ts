@@ -47,3 +47,12 @@ test.each<[string, Run]>([
   expect((await plan(run)).error).toBeUndefined();
   expect(requireGcloud).not.toHaveBeenCalled();
 });
+
+test.each(["ownOutput", "certificateExpiry"])(
+  "the last run still counts if a run with --target has stored %s as unknown",
+  async (name) => {
+    const lastOutputs = { ...outputsOf(IAP), [name]: pulumi.runtime.unknownValue };
+    const { error } = await plan({ settings: { ...IAP, namePrefix: "other" }, lastOutputs });
+    expect(error).toContain("a cluster cannot change its region or network");
+  },
+);
