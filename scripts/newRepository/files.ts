@@ -153,7 +153,7 @@ function scriptsUsedBy(callers: readonly string[], left = filesIn(".github/scrip
   return used.length === 0 ? [] : [...used, ...scriptsUsedBy(used, unused)];
 }
 
-/** Here the workflows run two programs from their sources. A team has only the compiled package. */
+/** Here the workflows run a few programs from their sources. A team has only the compiled package. */
 function withInstalledPackage(path: string): string {
   return read(path).replace(/node (scripts\/\S+)\.ts/g, "node node_modules/etcd-on-gce/dist/$1.js");
 }
