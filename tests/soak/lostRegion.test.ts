@@ -68,10 +68,21 @@ async function createInLab(stack: string): Promise<void> {
   writeFileSync(join(lab.dir, `${bucket}.roles`), `${email} objectCreator`);
 }
 
-/** The copy of the example control plane's encryption key that the team keeps outside the region. */
-let keptKey: string;
+/** Starts the example control plane on the restored data, first without the old encryption key, and then with it. */
+async function recoverExample(keptKey: string): Promise<void> {
+  const example = new ExampleSteps("prod2", inLab, "prod2-controller-0");
+  await example.paste(manualBlock("export-ssh-access"));
+  await example.paste(filledIn(manualBlock("copy-control-plane-stack"), { OLD_STACK: "prod" }));
+  await expect(example.start()).rejects.toThrow(/NOT_READY.*#the-encryption-key/);
+  const journal = await lab.onHost("prod2-controller-0", "journalctl", "--unit=kube-apiserver");
+  expect(journal).toContain("failed to decrypt data");
 
-test("the runbook brings the data of a stack with default settings to a protected cluster in another region", async () => {
+  await example.paste(`${manualBlock("set-encryption-key").trim()} <<<'${keptKey}'`);
+  await example.start();
+  await example.expectSecret();
+}
+
+test("the runbook brings the data of a stack with default settings, and a Secret, to a protected cluster in another region", async () => {
   const { laptop, google } = world;
   installPulumi();
   google.grant(world.addProject(PROJECT).name, memberOf(YOU), "roles/owner");
@@ -102,7 +113,7 @@ test("the runbook brings the data of a stack with default settings to a protecte
   await example.create();
   await example.start();
   await example.createSecret();
-  keptKey = await example.paste(manualBlock("print-encryption-key"));
+  const keptKey = await example.paste(manualBlock("print-encryption-key"));
   await inLab("npx --no etcd-on-gce backup --stack prod");
 
   lab.allowsOverlappingStops("the whole region goes down");
@@ -125,6 +136,10 @@ test("the runbook brings the data of a stack with default settings to a protecte
     "etcd-on-gce:apiServerSourceRanges": "10.241.0.32/28",
   });
   await createInLab("prod2");
+  // A copy does not inherit credentials for Google, and the lab's plugin needs this one.
+  const prod2 = fileOf("prod2");
+  prod2.config["gcp:accessToken"] = config["gcp:accessToken"];
+  writeFileSync(join(laptop.fork, "Pulumi.prod2.yaml"), stringify(prod2));
 
   const shell = "STACK=prod2\nsource Pulumi.prod2.env\n";
   const listed = await inLab(shell + manualBlock("list-backups-for-new-stack"));
@@ -142,22 +157,6 @@ test("the runbook brings the data of a stack with default settings to a protecte
   expect(readdirSync(join(lab.dir, "buckets", `${PROJECT}-prod2-etcd-backups`)).join()).toContain(
     "-prod2-controller-",
   );
-});
 
-describe("the example control plane in the new region", () => {
-  const example = new ExampleSteps("prod2", inLab, "prod2-controller-0");
-
-  test("does not start without the old encryption key", async () => {
-    await example.paste(manualBlock("export-ssh-access"));
-    await example.paste(filledIn(manualBlock("copy-control-plane-stack"), { OLD_STACK: "prod" }));
-    await expect(example.start()).rejects.toThrow(/NOT_READY.*#the-encryption-key/);
-    const journal = await lab.onHost("prod2-controller-0", "journalctl", "--unit=kube-apiserver");
-    expect(journal).toContain("failed to decrypt data");
-  });
-
-  test("can still be given that key, and then returns the Secret", async () => {
-    await example.paste(`${manualBlock("set-encryption-key").trim()} <<<'${keptKey}'`);
-    await example.start();
-    await example.expectSecret();
-  });
+  await recoverExample(keptKey);
 });
