@@ -18,7 +18,7 @@ import {
 const ETCD_FILES = ["ca.pem", "client.pem", "client-key.pem"].map((name) => `${ETCD_DIRECTORY}/${name}`);
 /** The checks of the node itself, which has no kubelet, container runtime, tools or /proc. */
 const NODE_CHECKS = [
-  ...["NumCPU", "Mem", "SystemVerification", "KubeletVersion", "CRI"],
+  ...["NumCPU", "Mem", "SystemVerification", "KubeletVersion", "CRI", "ContainerRuntimeVersion"],
   ...["FileExisting-losetup", "FileExisting-mount", "FileExisting-cp"],
   "FileContent--proc-sys-net-ipv4-ip_forward",
 ];
