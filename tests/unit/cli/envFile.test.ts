@@ -48,7 +48,10 @@ for (const [shell, test] of SHELLS) {
   test.each([
     ["a file that init creates", () => afterInit("")],
     ["an earlier release's file after init", () => afterInit(EARLIER_FILE)],
-    ["the file of a stack that has moved to a KMS key", () => afterInit(afterInit("", WITH_PASSPHRASE))],
+    [
+      "the file of a stack that has moved to a KMS key",
+      () => afterInit(afterInit("", WITH_PASSPHRASE).replace(WITH_PASSPHRASE.backendUrl, "gs://moved")),
+    ],
   ])(`in ${shell}, %s lets Pulumi neither prompt for a passphrase nor use an empty one`, (_, envFile) => {
     const text = envFile();
     for (const env of [{}, { PULUMI_CONFIG_PASSPHRASE: "" }, { PULUMI_CONFIG_PASSPHRASE_FILE: "/dev/null" }])
