@@ -75,7 +75,7 @@ function forRunningStack(situation: Situation, draft: Draft): string[] {
   return commands.length > 0 || pullRequest ? commands : [toolCommand("verify", target)];
 }
 
-/** The workflows would revert a setting that was only deployed by hand. The pull request of `--github` has the stack's file. */
+/** A setting that was only deployed by hand would stop the workflows, or be reverted by them. The pull request of `--github` has the stack's file. */
 function goesThroughMain(
   { hasResources, isInWorkflows }: Situation,
   { newSettings, pullRequest }: Draft,
