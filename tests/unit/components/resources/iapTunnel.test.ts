@@ -10,6 +10,7 @@ import { readEtcdStack } from "../../../../components/etcdStack.ts";
 import { requireGcloud, throughIap } from "../../../../components/resources/iapTunnel.ts";
 import { listen } from "../../../../components/resources/tunnelListener.ts";
 import { LOOPBACK, tunnelPort } from "../../../../core/controller/iapTunnel.ts";
+import { prefixed } from "../../../../core/etcd/topology.ts";
 import { freePort } from "../../../../lab/tests/conformance/harness/sshServer.ts";
 import { etcdOutputs } from "../etcdOutputs.ts";
 
@@ -79,6 +80,8 @@ function isGone(line: string | undefined): boolean {
 
 /** A stack name unique to this process, because other tests listen on ports too. */
 const STACK = `test-${process.pid}`;
+const portOf = (portGroup: string, index: number) =>
+  tunnelPort(prefixed(portGroup, `organization/etcd-on-gce/${STACK}`), index);
 const setStack = (isPreview = false) =>
   pulumi.runtime.setMocks(
     { newResource: () => ({ id: "id", state: { outputs: etcdOutputs("etcd") } }), call: () => ({}) },
@@ -275,7 +278,7 @@ test("a tunnel that falls silent is killed, and its connection is closed", async
 });
 
 test("a port that is in use fails the run, and the error names it", async () => {
-  const port = tunnelPort(`organization/etcd-on-gce/${STACK}`, slot);
+  const port = portOf(USE.portGroup, slot);
   const otherProgram = createServer().listen(port, LOOPBACK);
   await until(() => otherProgram.listening);
   await throughIap(slot++, VM, USE).host;
@@ -301,10 +304,15 @@ test.each([
 });
 
 describe("the tunnel of a program that reads the etcd stack", () => {
+  // The tunnels of the tests above still listen, and for one stack name in a thousand, two groups get the same ports.
+  const portGroup = ["reader", "second", "third"].find(
+    (group) => portOf(group, 0) !== portOf(USE.portGroup, 0),
+  );
+
   /** Asks for a controller's connection as often as given, each time from another read, and returns the ports. */
   function portsOf(index: number, times: number) {
     const ask = async () => {
-      const etcd = await readEtcdStack("organization/etcd/prod", undefined, { portGroup: "reader" });
+      const etcd = await readEtcdStack("organization/etcd/prod", undefined, { portGroup });
       return (await settled(etcd.connection(index).port)).value as number;
     };
     return withOwnRuntime(async () => {
