@@ -1,8 +1,7 @@
-// Leaves out the upgrade steps that a repository's own files rule out. Whatever they leave open, such as a script or a
-// program that is kept elsewhere, keeps its step.
+// Leaves out the upgrade steps that a repository's own files rule out. Whatever they leave open keeps its step.
 
 import { execFileSync } from "node:child_process";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { readProgram } from "../../cli/init/observe/program.ts";
 import { readModule } from "../../cli/init/observe/sourceText.ts";
 import { projectSettings, type RawSettings, readYaml } from "../../cli/preflight/stackFile.ts";
@@ -16,15 +15,19 @@ import type { RunRecord } from "./folder.ts";
 /** A step, and the comment at its end that says whom it concerns. See docs/develop/release.md. */
 const CONDITIONAL_STEP = /^(- .*) <!-- only if: (.*) -->\n/gm;
 const SETTING_CONDITION = /^(\w+) is (set|unset)$/;
+const STACK_FILE = /^Pulumi\..+\.(ya?ml|json)$/;
 
 /** What a repository from `npm run new` has. */
 export interface Contents {
   readonly hasWorkflows: boolean;
-  /** The example's folder has a file of the team's, such as a stack's settings. */
+  /** The example's folder has a file of the team's, or their own code may be a copy of the example. */
   readonly usesExample: boolean;
-  /** The program does more than declare one cluster from the stack's settings, or there is another Pulumi project. */
+  /**
+   * The program does more than declare one cluster from the stack's settings, or there is another Pulumi project. A
+   * stack that exports its SSH access is the only sign of a project that is kept elsewhere.
+   */
   readonly hasOwnCode: boolean;
-  /** Undefined if a file cannot be read, or the program may set some in its code. */
+  /** Undefined if a stack's file cannot be found or read, or the program may set some in its code. */
   readonly settings: readonly RawSettings[] | undefined;
 }
 
@@ -32,14 +35,17 @@ export interface Contents {
 export function contentsOf(dir: string, last: RunRecord, stacks: StackList): Contents {
   const tracked = execFileSync("git", ["ls-files", "-z"], { cwd: dir, encoding: "utf8" }).split("\0");
   const theirs = tracked.filter((path) => !(path in last.ourFiles));
-  const settings = settingsOfPlainProgram(dir);
+  const isInExample = (path: string) => path.startsWith(`${CONTROL_PLANE}/`);
+  const stackFiles = theirs.filter((path) => STACK_FILE.test(basename(path)) && !isInExample(path));
+  const settings = settingsOfPlainProgram(dir, stacks, stackFiles);
   const hasOtherProject = theirs.some(
     (path) => dirname(path) !== "." && /^Pulumi\.\w+$/.test(basename(path)),
   );
+  const hasOwnCode = hasOtherProject || (settings?.some((stack) => isSet(stack.exportSshAccess)) ?? true);
   return {
     hasWorkflows: stacks.length > 0,
-    usesExample: theirs.some((path) => path.startsWith(`${CONTROL_PLANE}/`)),
-    hasOwnCode: settings === undefined || hasOtherProject,
+    usesExample: hasOwnCode || theirs.some(isInExample),
+    hasOwnCode,
     settings,
   };
 }
@@ -54,8 +60,7 @@ export function relevantSteps(upgrading: string, contents: Contents): string {
 /** @throws Error if the condition is unknown, so that a misspelled one fails the tests. */
 function mayHold(condition: string, { hasWorkflows, usesExample, hasOwnCode, settings }: Contents): boolean {
   const [, name = "", state] = SETTING_CONDITION.exec(condition) ?? [];
-  const isSetIn = (stack: RawSettings) => !["", "false"].includes(String(stack[name] ?? ""));
-  if (settingNamed(name)) return settings?.some((stack) => isSetIn(stack) === (state === "set")) ?? true;
+  if (settingNamed(name)) return settings?.some((stack) => isSet(stack[name]) === (state === "set")) ?? true;
   const known = {
     "not generated": false,
     workflows: hasWorkflows,
@@ -66,12 +71,29 @@ function mayHold(condition: string, { hasWorkflows, usesExample, hasOwnCode, set
   throw new Error(`UPGRADING.md has a step with the unknown condition "${condition}"`);
 }
 
-/** Undefined unless the stacks' files have all settings, which Pulumi.yaml and Pulumi ESC can supply too. */
-function settingsOfPlainProgram(dir: string): RawSettings[] | undefined {
+function isSet(value: unknown): boolean {
+  return !["", "false"].includes(String(value ?? ""));
+}
+
+/**
+ * Undefined unless the project's stack files have all settings. Pulumi.yaml and Pulumi ESC can supply some too, and
+ * `--config-file` can name a file anywhere.
+ */
+function settingsOfPlainProgram(
+  dir: string,
+  listed: StackList,
+  trackedStackFiles: readonly string[],
+): RawSettings[] | undefined {
   try {
     const project = findProject(dir) as ProjectFiles;
     if (!isPlainProgram(project) || "config" in readYaml(join(dir, "Pulumi.yaml"))) return undefined;
-    const files = project.stacks.map((stack) => readYaml(project.stackFile(stack)));
+    const found = project.stacks.map(project.stackFile);
+    const expected = [
+      ...listed.map(({ stack }) => project.stackFile(stack)),
+      ...trackedStackFiles.map((path) => resolve(dir, path)),
+    ];
+    if (found.length === 0 || expected.some((path) => !found.includes(path))) return undefined;
+    const files = found.map((path) => readYaml(path));
     if (files.some((file) => "environment" in file)) return undefined;
     return files.map(({ config }) => projectSettings(config, project.name));
   } catch {

@@ -148,6 +148,7 @@ function upgradeReport(
     // Without `npm ci`, the steps would run the previous release's tool and program.
     "First run `npm ci` in your repository.",
     ...(steps.length > 0 ? ["Follow these upgrade steps:", ...steps] : ["There are no upgrade steps."]),
+    "If you keep stacks or programs elsewhere, also read UPGRADING.md. It has the steps that this repository's files rule out.",
     "Then commit all changes, and open a pull request: docs/operate/upgrade.md#upgrade-this-program",
   ].join("\n\n");
 }

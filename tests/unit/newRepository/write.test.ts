@@ -274,7 +274,8 @@ describe("an upgrade", () => {
       fork: "A fork",
     };
     const prodWith = (line: string) => ({ "Pulumi.prod.yaml": `${text("Pulumi.prod.yaml")}  ${line}\n` });
-    const UNKNOWN = ["alerts", "rotation", "route", "ownCode"];
+    const OWN_CODE = ["example", "ownCode"];
+    const UNKNOWN = ["alerts", "rotation", "example", "route", "ownCode"];
 
     test.each<[string, () => Record<string, string>, string[]]>([
       ["a new repository", () => ({}), []],
@@ -284,7 +285,22 @@ describe("an upgrade", () => {
       ["a second CA", () => prodWith("caActive: 2"), ["rotation"]],
       ["a stack without sshReach", () => ({ "Pulumi.old.yaml": "config: {}\n" }), ["route"]],
       ["a stack of the example", () => ({ "examples/control-plane/Pulumi.dev.yaml": "" }), ["example"]],
-      ["another Pulumi project", () => ({ "nodes/Pulumi.yaml": "name: nodes\n" }), ["ownCode"]],
+      ["another Pulumi project", () => ({ "nodes/Pulumi.yaml": "name: nodes\n" }), OWN_CODE],
+      ["SSH access for a program elsewhere", () => prodWith("exportSshAccess: true"), OWN_CODE],
+      ["a stack file for --config-file", () => ({ "config/Pulumi.eu.yaml": "config: {}\n" }), UNKNOWN],
+      [
+        "a listed stack without a file",
+        () => ({ [LIST]: '[{"stack":"eu","deploy":false}]' }),
+        ["workflows", ...UNKNOWN],
+      ],
+      [
+        "no stack file at all",
+        () => {
+          git("rm", "Pulumi.dev.yaml", "Pulumi.prod.yaml");
+          return {};
+        },
+        UNKNOWN,
+      ],
       ["a stack file that cannot be read", () => ({ "Pulumi.old.yaml": "<<<<<<<\n[" }), UNKNOWN],
       [
         "a program that adds arguments",
@@ -299,6 +315,8 @@ describe("an upgrade", () => {
       const printed = Object.entries(STEPS).filter(([, start]) => report.includes(`- **${start}`));
       expect(printed.map(([name]) => name)).toEqual(expected);
       expect(report).toContain("- **Scripts that run `restore`");
+      expect(report).toContain("- **Everyone who has run `examples/control-plane`");
+      expect(report).toContain("If you keep stacks or programs elsewhere, also read UPGRADING.md");
       expect(report).not.toContain("<!--");
     });
   });
