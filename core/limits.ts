@@ -17,7 +17,7 @@ export const DEFRAG_SIZE_BYTES = 100 * 2 ** 20;
 export const BOOT_DISK_MIN_FREE_PERCENT = 10;
 export const DATA_DISK_MIN_FREE_PERCENT = 5;
 
-/** Hashing more data can delay a member's writes by over a second: docs/develop/performance.md#hashing */
+/** Hashing delays a member's writes, and the delay grows with the data: docs/develop/performance.md#hashing */
 export const MAX_HASHED_BYTES = 600 * 2 ** 20;
 
 /** From this many recent crashes on, a member is expected to crash again. */
