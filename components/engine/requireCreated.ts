@@ -2,17 +2,31 @@ import * as pulumi from "@pulumi/pulumi";
 import { STOPPED_TITLE } from "../../core/plan/messages.ts";
 import { parseUrn } from "../../core/urn.ts";
 import { endRun } from "./endRun.ts";
+import { settled } from "./settled.ts";
 
 /**
- * Passes on an output of a key or certificate, and fails the run if `--target` or `--exclude` kept Pulumi from creating
- * it. The outputs of such a resource are undefined, whatever their type says.
+ * Fails an `up` in which a resource has unknown outputs. Pulumi reports a resource that it was told to leave out just
+ * like one that it has skipped after a failure, so the message names both causes.
+ */
+export function endForUnknown(resource: string, consequence: string): Promise<never> {
+  return endRun(
+    `${STOPPED_TITLE}\n--target or --exclude keeps Pulumi from creating ${resource}, or a step has failed under ` +
+      `--continue-on-error. ${consequence}. Run \`pulumi up\` without these flags`,
+  );
+}
+
+/**
+ * Passes on an output of a key or certificate, and fails an `up` that has not created it. The outputs of such a resource
+ * are unknown, or with older versions of Pulumi undefined, whatever their type says.
  */
 export function requireCreated(
   resource: pulumi.Resource,
   output: pulumi.Output<string>,
 ): pulumi.Output<string> {
-  return pulumi.all([resource.urn, output]).apply(async ([urn, value]) => {
-    const problem = `${parseUrn(urn).name} does not exist yet, and --target or --exclude keeps Pulumi from creating it`;
-    return value ?? endRun(`${STOPPED_TITLE}\n${problem}. Run \`pulumi up\` without these flags`);
+  const checked = resource.urn.apply(async (urn) => {
+    const { isKnown, value } = await settled(output);
+    const isMissing = isKnown ? value === undefined : !pulumi.runtime.isDryRun();
+    if (isMissing) await endForUnknown(parseUrn(urn).name, "Nothing that needs it was changed");
   });
+  return pulumi.all([output, checked]).apply(([value]) => value);
 }

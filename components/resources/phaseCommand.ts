@@ -12,8 +12,13 @@ export interface CommandInputs {
   readonly logging: "stderr" | "none";
 }
 
-/** What happened to a Command in an `up`. `left-out` means that `--target` or `--exclude` skipped it. */
-export type Outcome = "applied" | "left-out" | "failed";
+/**
+ * What happened to a Command in an `up`.
+ *
+ * - `left-out`: `--target` or `--exclude` skipped it, so it still has its old script, or none.
+ * - `unknown`: it has failed under `--continue-on-error`. Newer versions of Pulumi also report this if it was never created.
+ */
+export type Outcome = "applied" | "left-out" | "unknown";
 
 /** A remote Command without a `delete` script, so destroying the stack never removes a member from the cluster. */
 export class PhaseCommand extends remote.Command {
@@ -30,10 +35,10 @@ export class PhaseCommand extends remote.Command {
     this.inputs = inputs;
   }
 
-  /** Tells what this `up` did with the Command. A skipped one still has its old script. One that failed under `--continue-on-error` has an unknown stdout. */
+  /** Tells what this `up` did with the Command. */
   async outcome(): Promise<Outcome> {
     const { isKnown, value } = await settled([this.stdout, this.update, this.inputs.update]);
-    if (!isKnown) return "failed";
+    if (!isKnown) return "unknown";
     const [stdout, recorded, declared] = value;
     return stdout !== undefined && recorded === declared ? "applied" : "left-out";
   }

@@ -9,6 +9,7 @@ import type { Plan } from "../../core/plan/plan.ts";
 import type { Settings } from "../../core/settings/index.ts";
 import { endRun, failAtEnd } from "../engine/endRun.ts";
 import { outputsInState } from "../engine/outputsInState.ts";
+import { endForUnknown } from "../engine/requireCreated.ts";
 import { settled } from "../engine/settled.ts";
 import type { Turn } from "../engine/turn.ts";
 import { bootstrapRunOf } from "../outputs/runRecord.ts";
@@ -92,7 +93,7 @@ class LiveController implements ControllerDriver {
     const watch = await this.watch;
     await VmAccess.of(vm).dropOldKey();
     vmTurn.begin();
-    const instanceId = await this.succeeded(vm.instanceId, "its VM");
+    const instanceId = await this.succeeded(vm.instanceId, "VM");
     const outcome = (await watch?.outcome()) ?? "untouched";
     this.isApplied = true;
     if (instanceId === undefined) return "left-out";
@@ -103,12 +104,12 @@ class LiveController implements ControllerDriver {
   }
 
   async bootstrapped(): Promise<string> {
-    return (await this.succeeded(bootstrapRunOf(this.parts.member), "its bootstrap phase")) ?? "";
+    return (await this.succeeded(bootstrapRunOf(this.parts.member), "bootstrap phase")) ?? "";
   }
 
   async converge(): Promise<void> {
     this.parts.convergeTurn.begin();
-    await this.succeeded(this.parts.member.convergeCommand.stdout, "its converge phase");
+    await this.succeeded(this.parts.member.convergeCommand.stdout, "converge phase");
   }
 
   log(level: "info" | "warn", message: string): void {
@@ -126,14 +127,14 @@ class LiveController implements ControllerDriver {
   }
 
   /**
-   * Waits for an output, and fails the run if its resource failed. Under `--continue-on-error`, an unknown output is
-   * the only sign of a failure.
+   * Waits for an output, and fails the run if it is unknown. That is the only sign of a failure under
+   * `--continue-on-error`.
    *
-   * @returns undefined for a resource that `--target` kept Pulumi from creating.
+   * @returns undefined for a resource that `--target` kept an older version of Pulumi from creating.
    */
   private async succeeded(output: pulumi.Output<string>, what: string): Promise<string | undefined> {
-    const { isKnown, value } = await this.waitFor(what, settled(output));
-    return isKnown ? value : fail(`${this.name}: ${what} failed, so no further member was touched`);
+    const { isKnown, value } = await this.waitFor(`its ${what}`, settled(output));
+    return isKnown ? value : endForUnknown(`${this.name}'s ${what}`, "No further member was touched");
   }
 
   /** Until the VM has been applied, this uses the address that was observed at the start of the run. */

@@ -1,8 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { STOPPED_TITLE } from "../../core/plan/messages.ts";
 import type { Plan } from "../../core/plan/plan.ts";
 import type { Settings } from "../../core/settings/index.ts";
-import { endRun } from "../engine/endRun.ts";
+import { endForUnknown } from "../engine/requireCreated.ts";
 import { settled } from "../engine/settled.ts";
 import { Turn, waitingFor } from "../engine/turn.ts";
 import type { ControllerVm } from "../resources/controllerVm.ts";
@@ -65,9 +64,8 @@ export class Schedule {
     const finished = this.backupToRestore.then(async (backupToRestore) => {
       const outputs = backupToRestore ? this.members.map((member) => member[phase]?.stdout) : [];
       const { isKnown } = await settled(outputs);
-      // Under `--continue-on-error`, an unknown output means that the phase has failed on a controller.
       if (!isKnown && !pulumi.runtime.isDryRun())
-        await endRun(`${STOPPED_TITLE}\nthe ${phase} phase failed on a controller, so no member was started`);
+        await endForUnknown(`a controller's ${phase} phase`, "No member was started");
     });
     return waitingFor(finished);
   }

@@ -31,7 +31,9 @@ const preview = async (...flags: string[]) =>
 
 test("a targeted run does not record a pending restore as done", async () => {
   await backups.turnOff(HOSTS);
-  await lab.mustUp({}, "--target", "**::etcd-network-ssh");
+  expect(await lab.upRefused({}, "--target", "**::etcd-network-ssh")).toMatch(
+    /--target or --exclude keeps Pulumi from creating a controller's restore phase/,
+  );
   expect(await preview()).toContain(LOSES_WRITES);
 });
 

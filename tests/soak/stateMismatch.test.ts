@@ -36,8 +36,8 @@ test("--continue-on-error stops no second VM after a failed one, and keeps the o
 });
 
 test.each([
-  ["a controller", { controllerCount: "5" }, /controller-[34]\S* does not exist yet/],
-  ["a CA", { "caTrusted[0]": "1", "caTrusted[1]": "2" }, /etcd-pki-ca-2 does not exist yet/],
+  ["a controller", { controllerCount: "5" }, /keeps Pulumi from creating \S*controller-[34]/],
+  ["a CA", { "caTrusted[0]": "1", "caTrusted[1]": "2" }, /keeps Pulumi from creating etcd-pki-ca-2/],
 ])("--target cannot leave out %s that the settings add", async (_, added, problem) => {
   const [settings, outputs] = [lab.settings(), await lab.outputs()];
   const output = await lab.upRefused(added, "--target", "**:Instance::controller-1");

@@ -98,8 +98,8 @@ export const CLOUD: Cloud = (token, asked) => {
  * What Pulumi does with a resource:
  *
  * - `pending`: a preview would create or replace it, so its ID and computed outputs are unknown.
- * - `left-out`: `--target` keeps Pulumi from creating it.
- * - `failed`: it fails under `--continue-on-error`.
+ * - `left-out`: `--target` keeps an older version of Pulumi from creating it, so its computed outputs are undefined.
+ * - `failed`: it fails under `--continue-on-error`, so they are unknown. Newer versions do the same for `--target`.
  * - An object: it succeeds, with these outputs besides the usual ones.
  */
 export type Step = "pending" | "left-out" | "failed" | Record<string, unknown>;

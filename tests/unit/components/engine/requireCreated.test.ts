@@ -1,17 +1,20 @@
 import { STOPPED_TITLE } from "../../../../core/plan/messages.ts";
 import { build } from "../build.ts";
-import { CLOUD } from "../mocks.ts";
+import { CLOUD, type Step } from "../mocks.ts";
 
-test.each(["controller-2-host-key", "etcd-deploy-key", "etcd-pki-ca-1", "etcd-pki-controller-2"])(
-  "a run whose --target leaves out the new resource %s fails, and the error gives the fix",
-  async (name) => {
-    const { error } = await build({}, undefined, CLOUD, {
-      mayFail: true,
-      step: (resource) => (resource.name === name ? "left-out" : undefined),
-    });
-    expect(error).toBe(
-      `${STOPPED_TITLE}\n${name} does not exist yet, and --target or --exclude keeps Pulumi from creating it. ` +
-        "Run `pulumi up` without these flags",
-    );
-  },
-);
+// Newer versions of Pulumi leave the outputs of a resource that is left out unknown, like those of one that has failed.
+describe.each<Step>(["left-out", "failed"])("with the outputs of a resource that is %s", (step) => {
+  test.each(["controller-2-host-key", "etcd-deploy-key", "etcd-pki-ca-1", "etcd-pki-controller-2"])(
+    "a run whose --target leaves out the new resource %s fails, and the error gives the fix",
+    async (name) => {
+      const { error } = await build({}, undefined, CLOUD, {
+        mayFail: true,
+        step: (resource) => (resource.name === name ? step : undefined),
+      });
+      expect(error).toBe(
+        `${STOPPED_TITLE}\n--target or --exclude keeps Pulumi from creating ${name}, or a step has failed under ` +
+          "--continue-on-error. Nothing that needs it was changed. Run `pulumi up` without these flags",
+      );
+    },
+  );
+});

@@ -13,7 +13,7 @@ test.each([
       mayFail: true,
       step: ({ name }) => (name.startsWith(`member-1-${phase}`) ? "failed" : undefined),
     });
-    expect(graph.error).toContain(`the ${phase} phase failed on a controller`);
+    expect(graph.error).toMatch(new RegExp(`a controller's ${phase} phase.*No member was started`));
     expect(graph.byType(":Command").flatMap(({ name }) => (later.test(name) ? [name] : []))).toEqual([]);
   },
 );

@@ -129,7 +129,7 @@ describe("a change that the plan predicts", () => {
       const graph = await new MockCluster().up(OTHER_TYPE, {
         step: ({ name }) => (name === failing ? "failed" : undefined),
       });
-      expect(graph.error).toMatch(/controller-0: its .* failed/);
+      expect(graph.error).toMatch(/controller-0's .* failed under --continue-on-error/);
       expect(touched(graph)).toEqual([C0]);
     },
   );
