@@ -53,9 +53,10 @@ export function diagnoseCrashLoop(member: Reached, evidence: Evidence): Finding 
   const problem = alike.some(({ status }) => hasFailedRepeatedly(status))
     ? `etcd keeps crashing on ${namesOf(alike)}, and systemd keeps restarting it.`
     : `etcd has just crashed on ${namesOf(alike)}, and systemd is restarting it.`;
+  const { controller, status } = alike[0] ?? member;
   const finding = {
     id: "member-crash-loop",
-    ...readLog((alike[0] ?? member).controller.name, target),
+    ...readLog(controller.name, target, status.failures?.at(-1)?.time),
   } as const;
   if (cause === "memory")
     return {
@@ -83,9 +84,11 @@ function causeOf({ status }: Reached): "disk" | "memory" | "signal" | "other" {
   return result === OUT_OF_MEMORY ? "memory" : result === "signal" ? "signal" : "other";
 }
 
-export function readLog(name: string, target: Evidence["target"]): Omit<Fix, "advice"> {
+/** @param failureTime selects the minute before it, because etcd logs over a hundred lines when it starts again. */
+export function readLog(name: string, target: Evidence["target"], failureTime?: number): Omit<Fix, "advice"> {
+  const lines = failureTime ? `--since @${failureTime - 60} --until @${failureTime + 1}` : "-n 100";
   return {
-    command: toolCommand(`ssh ${name} sudo journalctl -u etcd -n 100 --no-pager`, target),
+    command: toolCommand(`ssh ${name} sudo journalctl -u etcd ${lines} --no-pager`, target),
     onlyLooks: true,
   };
 }
@@ -104,7 +107,6 @@ export function crashFindings(
     last.result === OUT_OF_MEMORY
       ? "It ran out of memory. Unless you have done so since, choose a machineType with more"
       : "Its log says why";
-  const asRoot = (words: string) => toolCommand(`ssh ${name} sudo ${words}`, target);
   return [
     {
       id: "member-crashed",
@@ -112,9 +114,10 @@ export function crashFindings(
       member: name,
       problem: `etcd on ${name} has crashed ${howOften} at ${formatTime(new Date(last.time * 1000))} (${last.result}).`,
       advice: `${cause}${isWarning ? ". Once the cause is fixed, acknowledge the crashes with `systemctl reset-failed`" : ""}: ${CRASHES_GUIDE}`,
-      command: asRoot(`journalctl -u etcd --since @${last.time - 60} --until @${last.time + 1} --no-pager`),
-      onlyLooks: true,
-      finalCommand: isWarning ? asRoot("systemctl reset-failed etcd") : undefined,
+      ...readLog(name, target, last.time),
+      finalCommand: isWarning
+        ? toolCommand(`ssh ${name} sudo systemctl reset-failed etcd`, target)
+        : undefined,
     },
   ];
 }

@@ -78,7 +78,9 @@ describe("a crash loop", () => {
     for (const name of ["controller-0", "controller-1"]) crashEvery(answers, name, 6, "exit-code");
     answers.cutOff("controller-2", "no-quorum");
     const { status, statusText } = await answers.runBoth(printed);
-    expect(status.nextCommand).toBe(onController("controller-1", "journalctl -u etcd -n 100 --no-pager"));
+    // The last hundred lines would show only the start that followed the crash.
+    const beforeCrash = "journalctl -u etcd --since @1799409537 --until @1799409598 --no-pager";
+    expect(status.nextCommand).toBe(onController("controller-1", beforeCrash));
     expect(statusText).toContain("etcd keeps crashing on controller-1, and systemd");
   });
 
