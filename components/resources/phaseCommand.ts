@@ -16,9 +16,9 @@ export interface CommandInputs {
  * What happened to a Command in an `up`.
  *
  * - `left-out`: `--target` or `--exclude` skipped it, so it still has its old script, or none.
- * - `unknown`: it has failed under `--continue-on-error`. Newer versions of Pulumi also report this if it was never created.
+ * - `failed`: it has failed under `--continue-on-error`. Newer versions of Pulumi also report this if it was never created.
  */
-export type Outcome = "applied" | "left-out" | "unknown";
+export type Outcome = "applied" | "left-out" | "failed";
 
 /** A remote Command without a `delete` script, so destroying the stack never removes a member from the cluster. */
 export class PhaseCommand extends remote.Command {
@@ -38,7 +38,7 @@ export class PhaseCommand extends remote.Command {
   /** Tells what this `up` did with the Command. */
   async outcome(): Promise<Outcome> {
     const { isKnown, value } = await settled([this.stdout, this.update, this.inputs.update]);
-    if (!isKnown) return "unknown";
+    if (!isKnown) return "failed";
     const [stdout, recorded, declared] = value;
     return stdout !== undefined && recorded === declared ? "applied" : "left-out";
   }
