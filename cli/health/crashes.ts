@@ -84,7 +84,10 @@ function causeOf({ status }: Reached): "disk" | "memory" | "signal" | "other" {
   return result === OUT_OF_MEMORY ? "memory" : result === "signal" ? "signal" : "other";
 }
 
-/** @param failureTime selects the minute before it, because etcd logs over a hundred lines when it starts again. */
+/**
+ * Suggests the command that shows the last 100 lines of etcd's log. Given the time of a failure, it shows the minute
+ * before that instead, because the restart that follows can fill those lines by itself.
+ */
 export function readLog(name: string, target: Evidence["target"], failureTime?: number): Omit<Fix, "advice"> {
   const lines = failureTime ? `--since @${failureTime - 60} --until @${failureTime + 1}` : "-n 100";
   return {

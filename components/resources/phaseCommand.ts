@@ -15,8 +15,9 @@ export interface CommandInputs {
 /**
  * What happened to a Command in an `up`.
  *
- * - `left-out`: `--target` or `--exclude` skipped it, so it still has its old script, or none.
- * - `failed`: it has failed under `--continue-on-error`. Newer versions of Pulumi also report this if it was never created.
+ * - `left-out`: `--target` or `--exclude` skipped it, so its script did not run.
+ * - `failed`: its stdout is unknown, because it has failed under `--continue-on-error`. With newer versions of Pulumi, a
+ *   Command that `--target` or `--exclude` has kept from being created looks the same.
  */
 export type Outcome = "applied" | "left-out" | "failed";
 
