@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { STOPPED_TITLE } from "../../core/plan/messages.ts";
+import { RUN_PROGRAM_ADVICE, STOPPED_TITLE } from "../../core/plan/messages.ts";
 import { parseUrn } from "../../core/urn.ts";
 import { endRun } from "./endRun.ts";
 import { settled } from "./settled.ts";
@@ -10,8 +10,8 @@ import { settled } from "./settled.ts";
  */
 export function endForUnknown(resource: string, consequence: string): Promise<never> {
   return endRun(
-    `${STOPPED_TITLE}\n--target or --exclude keeps Pulumi from creating ${resource}, or a step has failed under ` +
-      `--continue-on-error. ${consequence}. Run \`pulumi up\` without these flags`,
+    `${STOPPED_TITLE}\nA step has failed under --continue-on-error, or --target or --exclude keeps Pulumi from creating ` +
+      `${resource}. ${consequence}. Fix any error above, and run \`pulumi up\` without these flags. ${RUN_PROGRAM_ADVICE}`,
   );
 }
 
@@ -26,7 +26,8 @@ export function requireCreated(
   const checked = resource.urn.apply(async (urn) => {
     const { isKnown, value } = await settled(output);
     const isMissing = isKnown ? value === undefined : !pulumi.runtime.isDryRun();
-    if (isMissing) await endForUnknown(parseUrn(urn).name, "Nothing that needs it was changed");
+    if (isMissing)
+      await endForUnknown(parseUrn(urn).name, "The resources that depend on it were not changed");
   });
   return pulumi.all([output, checked]).apply(([value]) => value);
 }

@@ -1,6 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 
-/** An output's value, or `isKnown: false` if a preview cannot know it, or its resource failed under `--continue-on-error`. */
+/**
+ * An output's value, or `isKnown: false` if a preview cannot know it, its resource failed under `--continue-on-error`, or
+ * `--target` kept Pulumi from creating it.
+ */
 export async function settled<T>(
   output: pulumi.Input<T>,
 ): Promise<{ isKnown: true; value: pulumi.Unwrap<T> } | { isKnown: false; value?: undefined }> {

@@ -132,7 +132,7 @@ export class ClusterRestore {
     backup: string,
     stdouts: Readonly<Record<string, string | undefined>>,
   ): Promise<void> {
-    // A Command that `--target` has left out has no stdout.
+    // With older versions of Pulumi, a Command that `--target` has left out has no stdout.
     const done = Object.keys(stdouts).filter((name) => stdouts[name] !== undefined);
     const problems = await this.args.schedule.lacksBackup(backup, done);
     if (problems.length === 0) return;

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { CertRequest, LocallySignedCert } from "@pulumi/tls";
-import { type LeafRole, leafSubject, type Sans } from "../../core/etcd/certificates.ts";
+import { LEAF_ROLES, type LeafRole, leafSubject, type Sans } from "../../core/etcd/certificates.ts";
 import type { Settings } from "../../core/settings/index.ts";
 import { applyIfOutput } from "../engine/applyIfOutput.ts";
 import { requireCreated } from "../engine/requireCreated.ts";
@@ -57,7 +57,8 @@ export class LeafCertificate extends pulumi.ComponentResource {
       },
       { parent: this },
     );
-    this.certPem = requireCreated(cert, cert.certPem);
+    // No member needs the other certificates, so they must not cut a rollout short. RunRecord checks them at the end.
+    this.certPem = args.role === LEAF_ROLES.member ? requireCreated(cert, cert.certPem) : cert.certPem;
     this.validityEndTime = cert.validityEndTime;
     this.registerOutputs({ validityEndTime: this.validityEndTime });
   }

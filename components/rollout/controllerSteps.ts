@@ -2,7 +2,7 @@ import type { ControllerClient } from "../../client/controller.ts";
 import { describeReason } from "../../client/errors.ts";
 import type { AnswerTo, Reason, Verdict } from "../../client/requests.ts";
 import { LOCK_NOT_RELEASED, releaseStopLock } from "../../client/stopLock.ts";
-import { listed } from "../../core/plan/messages.ts";
+import { listed, RUN_PROGRAM_ADVICE } from "../../core/plan/messages.ts";
 import { toolCommand } from "../../core/toolCommand.ts";
 import type { MemberState } from "./queue.ts";
 import type { ClusterSteps, ControllerSteps, PlannedController, RolloutPlan } from "./rollout.ts";
@@ -24,9 +24,6 @@ const UNPREDICTED_ADVICE =
 const MEMBER_DOWN_ADVICE =
   `For a member that is down, \`${toolCommand("status")}\` prints the fix. If this run removes that member or ` +
   "replaces its data disk, first go back to the settings that keep it, and run `pulumi up --refresh`.";
-/** With that flag, these operations run the program too, which cannot tell them from an `up`. */
-const RUN_PROGRAM_ADVICE =
-  "If this was `pulumi destroy` or `pulumi refresh`, run it again without --run-program and PULUMI_RUN_PROGRAM instead.";
 const UNFOUNDED_ADVICE =
   "If this cluster has never served clients, delete its VMs in Google Cloud, which keeps their data disks, and run `pulumi up --refresh`.";
 
@@ -35,7 +32,7 @@ const UNFOUNDED_ADVICE =
  *
  * - `not-started`: it is not running, although Pulumi's state has a `desiredStatus` for it.
  * - `not-running`: it is not running, and the state has none, as when `--target` has skipped it.
- * - `left-out`: `--target` kept Pulumi from creating it.
+ * - `left-out`: `--target` kept an older version of Pulumi from creating it. With a newer one, the run ends.
  */
 export type VmOutcome = "untouched" | "restarted" | "not-started" | "not-running" | "left-out";
 

@@ -3,6 +3,10 @@ export const REFUSED_TITLE = "This run is refused, and nothing was touched:";
 export const STOPPED_TITLE = "This run cannot continue:";
 export const CHANGES_TITLE = "What this run does to the cluster:";
 
+/** With `--run-program`, a destroy or a refresh runs the program too, which cannot tell them from an `up`. */
+export const RUN_PROGRAM_ADVICE =
+  "If this was `pulumi destroy` or `pulumi refresh`, run it again without --run-program and PULUMI_RUN_PROGRAM instead.";
+
 /** The start of the one line that a program prints to stderr if it ends early. Pulumi does not count it as an error. */
 export const ENDED_EARLY = "The program ended before all resources of the cluster";
 

@@ -29,7 +29,7 @@ afterAll(() => lab.down());
 const preview = async (...flags: string[]) =>
   (await lab.must("pulumi", "preview", "--non-interactive", ...flags)).output;
 
-test("a targeted run does not record a pending restore as done", async () => {
+test("a targeted run is refused while a restore is pending, and the restore stays pending", async () => {
   await backups.turnOff(HOSTS);
   expect(await lab.upRefused({}, "--target", "**::etcd-network-ssh")).toMatch(
     /--target or --exclude keeps Pulumi from creating a controller's restore phase/,

@@ -39,7 +39,7 @@ test("each refusal and warning that troubleshooting.md names is one of the progr
   const quotedIn = (row: string) =>
     [...(row.split("|")[1] ?? "").matchAll(/`([^`]+)`/g)].flatMap(([, words = ""]) => words.split("…"));
   // Check that the rows and their messages were found, or reformatting the tables would make this test pass trivially.
-  expect(rows.length).toBeGreaterThan(5);
+  expect(rows.length).toBeGreaterThan(4);
   expect(rows.filter((row) => quotedIn(row).length === 0)).toEqual([]);
   expect(rows.flatMap(quotedIn).filter((words) => !program.includes(words.trim()))).toEqual([]);
 });

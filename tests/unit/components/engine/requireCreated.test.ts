@@ -12,8 +12,10 @@ describe.each<Step>(["left-out", "failed"])("with the outputs of a resource that
         step: (resource) => (resource.name === name ? step : undefined),
       });
       expect(error).toBe(
-        `${STOPPED_TITLE}\n--target or --exclude keeps Pulumi from creating ${name}, or a step has failed under ` +
-          "--continue-on-error. Nothing that needs it was changed. Run `pulumi up` without these flags",
+        `${STOPPED_TITLE}\nA step has failed under --continue-on-error, or --target or --exclude keeps Pulumi from ` +
+          `creating ${name}. The resources that depend on it were not changed. Fix any error above, and run ` +
+          "`pulumi up` without these flags. If this was `pulumi destroy` or `pulumi refresh`, run it again without " +
+          "--run-program and PULUMI_RUN_PROGRAM instead.",
       );
     },
   );

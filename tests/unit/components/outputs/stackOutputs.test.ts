@@ -17,7 +17,7 @@ test.each<[Partial<EtcdClusterArgs>, string]>([
   expect(Object.keys(exported as object).filter((name) => ON_REQUEST.includes(name))).toEqual([output]);
 });
 
-describe("a first run in which --target or --exclude leaves out", () => {
+describe("with an older Pulumi, a first run in which --target or --exclude leaves out", () => {
   const args: Partial<EtcdClusterArgs> = {
     controllerCount: 1,
     etcdVersion: "3.5.33",

@@ -129,10 +129,24 @@ describe("a change that the plan predicts", () => {
       const graph = await new MockCluster().up(OTHER_TYPE, {
         step: ({ name }) => (name === failing ? "failed" : undefined),
       });
-      expect(graph.error).toMatch(/controller-0's .* failed under --continue-on-error/);
+      expect(graph.error).toMatch(/failed under --continue-on-error.*controller-0's/);
       expect(touched(graph)).toEqual([C0]);
     },
   );
+
+  // Pulumi skips the certificate if, for example, a team's resource that provides extraSans has failed.
+  test.each([
+    ["etcd-pki-kubernetes", "failed"],
+    ["etcd-pki-etcd-client", "failed"],
+    ["etcd-pki-kubernetes", "left-out"],
+  ] as const)("finishes if %s is %s, and only then fails the run", async (certificate, step) => {
+    const cluster = new MockCluster();
+    const graph = await cluster.up(OTHER_TYPE, {
+      step: ({ name }) => (name === certificate ? step : undefined),
+    });
+    expect(touched(graph)).toHaveLength(3);
+    expect(graph.error).toMatch(/a certificate for the API servers.*outputs were left unchanged/);
+  });
 });
 
 describe("a stop that nothing predicted", () => {
