@@ -33,13 +33,18 @@ test("each refusal and warning that troubleshooting.md names is one of the progr
   const program = FILES.filter((file) => /^(components|core)\/.*\.ts$/.test(file))
     .map(read)
     .join("\n");
-  const sections = read("docs/operate/troubleshooting.md").split(/^## /m);
-  const section = sections.find((text) => text.startsWith("Refused before anything is touched")) ?? "";
-  const rows = section.split("\n").filter((line) => /^\|(?!---| message | warning )/.test(line));
+  const page = read("docs/operate/troubleshooting.md");
+  const section =
+    page.split(/^## /m).find((text) => text.startsWith("Refused before anything is touched")) ?? "";
+  const rows = [
+    ...section.split("\n").filter((line) => /^\|(?!---| message | warning )/.test(line)),
+    // This refusal can come in the middle of a run, so the page lists it among the errors of other tools.
+    ...page.split("\n").filter((line) => line.startsWith("| `--target")),
+  ];
   const quotedIn = (row: string) =>
     [...(row.split("|")[1] ?? "").matchAll(/`([^`]+)`/g)].flatMap(([, words = ""]) => words.split("…"));
   // Check that the rows and their messages were found, or reformatting the tables would make this test pass trivially.
-  expect(rows.length).toBeGreaterThan(4);
+  expect(rows.length).toBeGreaterThan(5);
   expect(rows.filter((row) => quotedIn(row).length === 0)).toEqual([]);
   expect(rows.flatMap(quotedIn).filter((words) => !program.includes(words.trim()))).toEqual([]);
 });
