@@ -43,7 +43,7 @@ test.each([
   const output = await lab.upRefused(added, "--target", "**:Instance::controller-1");
   lab.putSettings(settings);
   expect(output).toMatch(problem);
-  expect(output).toContain("Run `pulumi up` without these flags");
+  expect(output).toContain("run `pulumi up` without these flags");
   expect(await lab.outputs()).toEqual(outputs);
   await lab.mustUp();
   expect(lab.membersTakenDown()).toEqual([]);
