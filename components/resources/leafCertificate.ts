@@ -57,7 +57,8 @@ export class LeafCertificate extends pulumi.ComponentResource {
       },
       { parent: this },
     );
-    // No member needs the other certificates, so they must not cut a rollout short. RunRecord checks them at the end.
+    // No member needs the API servers' certificates, so a missing one must not cut a rollout short. RunRecord checks
+    // them after the rollout.
     this.certPem = args.role === LEAF_ROLES.member ? requireCreated(cert, cert.certPem) : cert.certPem;
     this.validityEndTime = cert.validityEndTime;
     this.registerOutputs({ validityEndTime: this.validityEndTime });

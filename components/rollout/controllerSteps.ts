@@ -32,7 +32,7 @@ const UNFOUNDED_ADVICE =
  *
  * - `not-started`: it is not running, although Pulumi's state has a `desiredStatus` for it.
  * - `not-running`: it is not running, and the state has none, as when `--target` has skipped it.
- * - `left-out`: `--target` kept an older version of Pulumi from creating it. With a newer one, the run ends.
+ * - `left-out`: `--target` kept Pulumi from creating it. Only older versions of Pulumi get here: newer ones fail first.
  */
 export type VmOutcome = "untouched" | "restarted" | "not-started" | "not-running" | "left-out";
 

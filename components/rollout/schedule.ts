@@ -35,6 +35,9 @@ export class Schedule {
    * that follows from this time. It is set before {@link backupToRestore} resolves.
    */
   restoreBeganMs: number | undefined;
+  private readonly rollout = Promise.withResolvers<void>();
+  /** Resolves in an `up` once the rollout has waited for its last member, and released the stop lock. */
+  readonly finished = this.rollout.promise;
 
   constructor(controllerCount: number, plan: Promise<Plan>) {
     this.plan = plan;
@@ -61,13 +64,13 @@ export class Schedule {
 
   /** Returns a `dependsOn` that, during a restore, waits until every member has finished the given phase. */
   restoreBarrier(phase: "install" | "restore"): Promise<pulumi.Resource[]> {
-    const finished = this.backupToRestore.then(async (backupToRestore) => {
+    const passed = this.backupToRestore.then(async (backupToRestore) => {
       const outputs = backupToRestore ? this.members.map((member) => member[phase]?.stdout) : [];
       const { isKnown } = await settled(outputs);
       if (!isKnown && !pulumi.runtime.isDryRun())
         await endForUnknown(`a controller's ${phase} phase`, "No member was started");
     });
-    return waitingFor(finished);
+    return waitingFor(passed);
   }
 
   /** Returns a line for each of these controllers that does not confirm that it has the backup's data. */
@@ -104,6 +107,7 @@ export class Schedule {
       this.restoreBeganMs = beganMs;
       this.restore.resolve(backupToRestore);
       await rollOut({ ...plan, backupToRestore, assumesRestarts: await driver.assumesRestarts() }, cluster);
+      this.rollout.resolve();
     });
   }
 }

@@ -37,6 +37,7 @@ export class MockCluster {
       .mockImplementation(async (url) => this.getInstance(String(url)));
     try {
       return await build(raw, this.last, this.cloud, {
+        ...scenario,
         mayFail: true,
         step: (resource) => scenario.step?.(resource) ?? this.apply(resource),
         answer: (...question) =>

@@ -113,6 +113,8 @@ export interface Scenario {
   step?(resource: Registered): Step | undefined;
   /** A controller's answer over SSH. Undefined gives a healthy cluster's. Throw to have SSH fail. */
   answer?(controller: string, request: Request, input: Record<string, unknown>): object | undefined;
+  /** Called when the program ends the run with `endRun`, at which point a real process would exit. */
+  onExit?(): void;
 }
 
 /** The SDK reads a failed call's message from the field that gRPC uses. */
@@ -164,7 +166,7 @@ export async function graphOf(
   const warn = jest.spyOn(pulumi.log, "warn").mockResolvedValue();
   jest.spyOn(pulumi.log, "info").mockResolvedValue();
   const restoreStackTraces = turnOffStackTraces();
-  const { exported, error } = await runToEnd(program).finally(restoreStackTraces);
+  const { exported, error } = await runToEnd(program, scenario).finally(restoreStackTraces);
   if (error !== undefined && !scenario.mayFail) throw new Error(`the program ended the run: ${error}`);
   const warnings = warn.mock.calls.map(([message]) => message);
   warn.mockRestore();
@@ -206,7 +208,10 @@ export function stackGraphOf(...[program, ...rest]: Parameters<typeof graphOf>):
 const TURNS_TO_SETTLE = 500;
 
 /** Runs the program until it has finished, or has ended the run with `endRun`. */
-async function runToEnd(program: () => unknown): Promise<{ exported?: unknown; error?: string }> {
+async function runToEnd(
+  program: () => unknown,
+  scenario: Scenario,
+): Promise<{ exported?: unknown; error?: string }> {
   const { exitCode } = process;
   // The lock's renewal would fire in a slow test, and after a failed run it would go on into the next tests.
   const intervals = jest
@@ -215,7 +220,11 @@ async function runToEnd(program: () => unknown): Promise<{ exported?: unknown; e
   const logError = jest.spyOn(pulumi.log, "error");
   // `endRun` exits the process once its message is logged, so the logging never finishes here.
   const ended = new Promise<{ error: string }>((resolve) => {
-    logError.mockImplementation((error) => new Promise(() => resolve({ error })));
+    logError.mockImplementation((error) => {
+      scenario.onExit?.();
+      resolve({ error });
+      return new Promise(() => {});
+    });
   });
   const finished = (async () => {
     const exported = await program();

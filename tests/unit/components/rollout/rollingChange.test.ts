@@ -15,6 +15,10 @@ jest.mock("node:timers/promises", () => ({
   ...jest.requireActual("node:timers/promises"),
   async setTimeout(ms: number) {
     mockClock.skippedMs += ms;
+    // Like a real timer, it keeps the run from finishing, and gives the rest of the program time to get ahead.
+    const release = jest.requireActual("@pulumi/pulumi").runtime.rpcKeepAlive();
+    for (let turn = 0; turn < 200; turn++) await new Promise(globalThis.setImmediate);
+    release();
   },
 }));
 const realNow = Date.now;
@@ -141,10 +145,17 @@ describe("a change that the plan predicts", () => {
     ["etcd-pki-kubernetes", "left-out"],
   ] as const)("finishes if %s is %s, and only then fails the run", async (certificate, step) => {
     const cluster = new MockCluster();
+    // The last member is still starting when its `converge` has finished.
+    const whileStarting = [{ state: "stopped", hasData: true, hasServed: true }];
     const graph = await cluster.up(OTHER_TYPE, {
       step: ({ name }) => (name === certificate ? step : undefined),
+      answer: (controller, request) =>
+        controller === C2 && request === "member-state" && cluster.down.has(C2)
+          ? whileStarting.pop()
+          : undefined,
+      onExit: () => cluster.events.push("exit"),
     });
-    expect(touched(graph)).toHaveLength(3);
+    expect(cluster.events).toEqual([...[C0, C1, C2].flatMap(checkedStop), "exit"]);
     expect(graph.error).toMatch(/a certificate for the API servers.*outputs were left unchanged/);
   });
 });
