@@ -5,7 +5,7 @@ export const SUPPORTED_PULUMI_PACKAGES = {
   // Older versions, and the stray release 4.5.0, ignore a connection's host key.
   "@pulumi/command": ["1.2.1"],
   // 9.15 added a default that replaces disks and VMs, unless the provider fills it in as it reads an older state.
-  "@pulumi/gcp": ["9.32.0", "10.0.0"],
+  "@pulumi/gcp": ["9.32.1", "10.0.0"],
   // Older SDKs silently drop resource options that keep the members from being replaced at the same time.
   "@pulumi/pulumi": ["3.248.0"],
   "@pulumi/tls": ["5.0.1"],

@@ -7,7 +7,7 @@ test.each<[PulumiPackage, string, boolean]>([
   ["@pulumi/gcp", "8.41.1", false],
   ["@pulumi/gcp", "9.0.0", false],
   ["@pulumi/gcp", "9.31.0", false],
-  ["@pulumi/gcp", "9.32.0", true],
+  ["@pulumi/gcp", "9.32.1", true],
   ["@pulumi/gcp", "10.0.0", true],
   ["@pulumi/gcp", "10.1.0", true],
   ["@pulumi/gcp", "11.0.0", false],
@@ -26,13 +26,13 @@ test("the message names each package once, with one command that fixes all", () 
       .slice(1),
   ).toEqual([
     "  - @pulumi/pulumi: got 3.150.0, but needs ^3.248.0",
-    "  - @pulumi/gcp: got 11.1.0, but needs ^9.32.0 || ^10.0.0",
-    "Run `npm install '@pulumi/pulumi@^3.248.0' '@pulumi/gcp@^9.32.0 || ^10.0.0' && npm dedupe`.",
+    "  - @pulumi/gcp: got 11.1.0, but needs ^9.32.1 || ^10.0.0",
+    "Run `npm install '@pulumi/pulumi@^3.248.0' '@pulumi/gcp@^9.32.1 || ^10.0.0' && npm dedupe`.",
   ]);
 });
 
 test("the command for an old provider stays within its major version", () => {
   expect(unsupportedPackages([{ name: "@pulumi/gcp", version: "9.20.0" }])).toContain(
-    "`npm install '@pulumi/gcp@^9.32.0' && npm dedupe`",
+    "`npm install '@pulumi/gcp@^9.32.1' && npm dedupe`",
   );
 });

@@ -12,7 +12,7 @@ jest.mock("node:fs", () => {
 
 test("a program is refused if its @pulumi/gcp can replace disks and VMs", () => {
   mockGcpVersion = "9.31.0";
-  expect(requirePulumiPackages).toThrow("@pulumi/gcp: got 9.31.0, but needs ^9.32.0");
-  mockGcpVersion = "9.32.0";
+  expect(requirePulumiPackages).toThrow("@pulumi/gcp: got 9.31.0, but needs ^9.32.1");
+  mockGcpVersion = "9.32.1";
   expect(requirePulumiPackages).not.toThrow();
 });
