@@ -38,7 +38,7 @@ test("each refusal and warning that troubleshooting.md names is one of the progr
     page.split(/^## /m).find((text) => text.startsWith("Refused before anything is touched")) ?? "";
   const rows = [
     ...section.split("\n").filter((line) => /^\|(?!---| message | warning )/.test(line)),
-    // This refusal can come in the middle of a run, so the page lists it among the errors of other tools.
+    // This error can occur after changes have been made, so its row is in another section of the page.
     ...page.split("\n").filter((line) => line.startsWith("| `--target")),
   ];
   const quotedIn = (row: string) =>
